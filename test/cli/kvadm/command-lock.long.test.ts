@@ -10,6 +10,7 @@ import { assert, present } from "../../../src/core/base/assert.ts";
 import { toHex } from "../../../src/core/base/bytes.ts";
 import { failure, KvdError } from "../../../src/core/base/errors.ts";
 import { keyTagOf } from "../../../src/core/kv/access/certified.ts";
+import { keyText } from "../../../src/core/kv/key-text.ts";
 import { readNodeKeys } from "../../../src/node/settings/directory-security.ts";
 import { readKeyFile } from "../../../src/system/io/key-file.ts";
 import { verifierOf } from "../../../src/system/io/principal-token.ts";
@@ -19,6 +20,16 @@ import { override, restoreOverrides } from "../../framework/override.ts";
 const cluster = await startCluster(t, { isEncrypted: true });
 const client = await cluster.client({ timeoutMs: 60_000 });
 const kvadm = cluster.kvadmLine;
+/** An unencrypted cluster, and another whose etcd API stands in for etcd. */
+const [plain, source] = await Promise.all([
+  startCluster(t, { nodes: 1 }),
+  startCluster(t, { nodes: 1, hasEtcdApi: true }),
+]);
+const [plainClient, sourceClient] = await Promise.all([plain.client(), source.client()]);
+await sourceClient.putAll([
+  ["a", "1"],
+  ["b", "2"],
+]);
 const ROTATE = "cluster rotate-key";
 const keysAt = (name: string) => readNodeKeys(join(cluster.dir, name, "keys"));
 const clusterKeys = () => ["n1", "n2", "n3"].map((name) => keysAt(name).clusterKeys.map(toHex));
@@ -28,6 +39,7 @@ t.afterEach(restoreOverrides);
 
 interface Row {
   readonly line: string;
+  readonly on?: typeof cluster;
   /** The exit code of a complete run, if it is not 0. */
   readonly status?: number;
   /** Whether the command fails once its work is done. */
@@ -88,10 +100,37 @@ const TABLE: readonly Row[] = [
   { line: "key update app --role read-write" },
   { line: "upgrade finish --yes" },
   { line: "compact" },
+  {
+    line: "member join n4 127.0.0.1:1 --data-dir @/n4 --own-settings --lost-after 1ms --timeout 10s",
+    async after() {
+      await remove();
+      rmSync(join(cluster.dir, "n4"), { recursive: true });
+    },
+    isDone: async () =>
+      toHex(present(keysAt("n4").pairs[0], "a key pair").publicKey) ===
+      toHex(present(await keyOfMember("n4"), "a member")),
+  },
+  {
+    line: "cluster secure --out @/prod --if-missing",
+    on: plain,
+    after: async () => rmSync(join(plain.dir, "prod"), { recursive: true }),
+    async isDone() {
+      const tag = keyTagOf(verifierOf(readKeyFile(join(plain.dir, "prod/admin.key"))));
+      return (await plainClient.principals()).principals.some(({ keyTag }) => keyTag === tag);
+    },
+  },
+  {
+    line: `import-etcd ${source.etcdUrls()[0]}`,
+    on: plain,
+    isOnce: true,
+    after: async () => void (await plainClient.deleteRange({ prefix: "" })),
+    isDone: async () =>
+      (await plainClient.range({ prefix: "" })).items.map(({ key }) => keyText(key)).join() === "a,b",
+  },
 ];
 
 /** Runs a command that loses contact for good after this many changes, besides its lock. Returns whether it got that far. */
-async function killedAfter(line: string, changes: number): Promise<boolean> {
+async function killedAfter(line: string, changes: number, run = kvadm): Promise<boolean> {
   let left = changes;
   const dead = new KvdError(failure("bad_request", "unknown", "killed"));
   async function send<T>(request: () => Promise<T>, isChange: boolean | undefined): Promise<T> {
@@ -115,7 +154,7 @@ async function killedAfter(line: string, changes: number): Promise<boolean> {
       (...args) =>
         send(() => change(...args), !args[0]().kind.startsWith("lease-")),
   );
-  await kvadm(line);
+  await run(line);
   restoreOverrides();
   return left === 0;
 }
@@ -128,21 +167,21 @@ async function isConnected(): Promise<boolean> {
   return isAccepted;
 }
 
-for (const { line, status = 0, isOnce, before, after, isDone = () => true } of TABLE)
+for (const { line, on = cluster, status = 0, isOnce, before, after, isDone = () => true } of TABLE)
   t.test(`kvadm ${line} can overlap, and be repeated after a crash`, async (t) => {
     await before?.();
-    const statuses = (await Promise.all([1, 2, 3].map(() => kvadm(line)))).map((one) => one.status);
+    const statuses = (await Promise.all([1, 2, 3].map(() => on.kvadmProcess(line)))).map((one) => one.status);
     if (isOnce) t.ok(statuses.includes(status));
     else t.same(statuses, [status, status, status]);
     t.ok((await isDone()) && (await isConnected()), "after three runs at once");
     await after?.();
     for (let changes = 1, isKilled = true; isKilled; changes++) {
       await before?.();
-      isKilled = await killedAfter(line, changes);
+      isKilled = await killedAfter(line, changes, on.kvadmLine);
       t.ok(await isConnected(), `after change ${changes}`);
       // This saves the wait for the lock to expire.
       for (const { id } of (await client.leases()).leases) await client.revokeLease(id);
-      if (!(isOnce && (await isDone()))) t.match(await kvadm(line), { status });
+      if (!(isOnce && (await isDone()))) t.match(await on.kvadmLine(line), { status });
       t.ok(await isDone());
       await after?.();
     }

@@ -14,6 +14,7 @@ import {
   numberedNames,
 } from "../../../src/tools/dev/cluster.ts";
 import { readState, writeState } from "../../../src/tools/dev/state-file.ts";
+import { runProgram } from "../processes/programs.ts";
 import { runWith } from "../processes/run-at.ts";
 import { type Scope, tempDirectory } from "../scope.ts";
 
@@ -35,8 +36,10 @@ export class TestCluster extends DevCluster {
   readonly kvadm = (...argv: string[]) => this.#run(KVADM, argv);
   readonly kvcli = (...argv: string[]) => this.#run(KVCLI, argv);
   /** Splits the line at spaces. `@` stands for the cluster's directory. */
-  readonly kvadmLine = (line: string) =>
-    this.kvadm(...line.split(" ").map((word) => word.replace("@", this.dir)));
+  readonly kvadmLine = (line: string) => this.kvadm(...this.#wordsOf(line));
+  /** Like `kvadmLine`, but in a process of its own. */
+  readonly kvadmProcess = (line: string) =>
+    runProgram("kvadm", this.#wordsOf(line), { environment: this.#environment(), timeoutMs: 90_000 });
 
   /** Opens a client, which is closed before the nodes stop. */
   async client(options: Partial<ClientOptions> = {}): Promise<Client> {
@@ -51,8 +54,16 @@ export class TestCluster extends DevCluster {
   }
 
   #run(program: Program, argv: readonly string[]) {
-    const access = { KVD_ENDPOINTS: this.endpoints().join(), KVD_KEY_FILE: this.keyFile };
-    return runWith(program, argv, { ...access, KVD_TIMEOUT: "60s" });
+    return runWith(program, argv, this.#environment());
+  }
+
+  #environment(): Record<string, string> {
+    const key = this.keyFile === undefined ? {} : { KVD_KEY_FILE: this.keyFile };
+    return { KVD_ENDPOINTS: this.endpoints().join(), KVD_TIMEOUT: "60s", ...key };
+  }
+
+  #wordsOf(line: string): readonly string[] {
+    return line.split(" ").map((word) => word.replace("@", this.dir));
   }
 }
 

@@ -91,10 +91,14 @@ export class Joining {
    */
   async complete(): Promise<Joined | undefined> {
     const endMs = performance.now() + this.#limitMs;
-    // An unusable directory must fail at once, not when a quorum returns.
-    const lock = await this.#directory.claim();
-    if (lock === undefined) return undefined;
-    await lock.release();
+    // An unusable directory must fail at once, not when a quorum returns. One that another command holds can be waited for.
+    try {
+      const lock = await this.#directory.claim();
+      if (lock === undefined) return undefined;
+      await lock.release();
+    } catch (error) {
+      if (!(error instanceof ProgramError && error.code === "in_use")) throw error;
+    }
     for (let shown = ""; !(await this.#directory.holdsNode()); await pause(RETRY_MS)) {
       const down = this.#down;
       const outcome = await this.#attempt().catch(obstacleOf);

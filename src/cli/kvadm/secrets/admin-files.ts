@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { present } from "../../../core/base/assert.ts";
+import { ProgramError } from "../../../core/base/program-error.ts";
 import { keyTagOf } from "../../../core/kv/access/certified.ts";
 import type { NamedEndpoint } from "../../../node/settings/cluster-file.ts";
 import { ADMIN_KEY_FILE, type ClusterSecrets, nodeFileName } from "../../../node/settings/cluster-secrets.ts";
@@ -21,6 +22,7 @@ import {
   initialMembersOf,
   refuseOtherInitialMembers,
 } from "./initial-members.ts";
+import { writeSecretDirectory } from "./secret-directory.ts";
 
 const ADMIN_CERTIFICATE_FILE = "admin.pem";
 
@@ -33,8 +35,29 @@ export const CERTIFICATE_OPTIONS = {
   },
 } as const;
 
+/** Writes the secrets, unless `--if-missing` finds those of another run. Returns that run's members. */
+export async function writeIfMissing(
+  run: Run,
+  directory: string,
+  members: readonly NamedEndpoint[],
+  newSecrets: () => ClusterSecrets | Promise<ClusterSecrets>,
+): Promise<InitialMembers | undefined> {
+  const earlier = await earlierInitialMembers(run, directory, members);
+  if (earlier !== undefined) return earlier;
+  try {
+    await writeSecretDirectory(directory, await withCertificates(run, await newSecrets()));
+    return undefined;
+  } catch (error) {
+    // A concurrent run may have won the race.
+    const isTaken = error instanceof ProgramError && error.code === "exists";
+    const winner = isTaken ? await earlierInitialMembers(run, directory, members) : undefined;
+    if (winner === undefined) throw error;
+    return winner;
+  }
+}
+
 /** Checks an existing directory for `--if-missing`. Rejects with a ProgramError if it does not match the command. */
-export async function earlierInitialMembers(
+async function earlierInitialMembers(
   run: Run,
   directory: string,
   members: readonly NamedEndpoint[],
@@ -83,10 +106,7 @@ function certifiedHostsOf(run: Run): readonly string[] {
 }
 
 /** Adds a CA and certificates for the first admin and the nodes to the files. */
-export async function withCertificates(
-  run: Run,
-  secrets: ClusterSecrets,
-): Promise<ReadonlyMap<string, string>> {
+async function withCertificates(run: Run, secrets: ClusterSecrets): Promise<ReadonlyMap<string, string>> {
   const further = certifiedHostsOf(run);
   const source = run.args.optionalPath("ca") ?? (await lostAuthorityOf(run));
   const authority = source === undefined ? await Authority.create() : Authority.read(source);

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { toHex } from "../../../../core/base/bytes.ts";
-import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import { usageError } from "../../../../core/base/program-error.ts";
 import type { Address } from "../../../../core/base/seams.ts";
 import { DEFAULT_PORT, formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
 import {
@@ -27,9 +27,8 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { findsEarlierFile, ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../../shared/syntax/member-address.ts";
-import { CERTIFICATE_OPTIONS, earlierInitialMembers, withCertificates } from "../../secrets/admin-files.ts";
+import { CERTIFICATE_OPTIONS, writeIfMissing } from "../../secrets/admin-files.ts";
 import { initialMembersOf, refuseOtherInitialMembers } from "../../secrets/initial-members.ts";
-import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
 import { cannotWrite } from "../../secrets/token-file.ts";
 
 /** `kvadm cluster new`. */
@@ -129,15 +128,7 @@ async function createEncrypted(run: Run): Promise<Result> {
     ...(lost && { firstAdmin: adminIn(lost) }),
   };
   const secrets = orUsage(() => newClusterSecrets(members, deps, lost ? "inherited" : "generated"));
-  let earlier = await earlierInitialMembers(run, directory, members);
-  try {
-    if (earlier === undefined) await writeSecretDirectory(directory, await withCertificates(run, secrets));
-  } catch (error) {
-    // A concurrent run may have won the race.
-    if (error instanceof ProgramError && error.code === "exists")
-      earlier = await earlierInitialMembers(run, directory, members);
-    if (earlier === undefined) throw error;
-  }
+  const earlier = await writeIfMissing(run, directory, members, () => secrets);
   warnOfUnreachable(
     run,
     members.map((member) => ({ name: member.name, address: member })),

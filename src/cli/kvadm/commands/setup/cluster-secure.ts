@@ -29,8 +29,7 @@ import { differs, ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { typedAddress } from "../../../shared/syntax/member-address.ts";
 import { type Growth, growthOf, refuseWaiting } from "../../members/growth.ts";
 import { findPrincipal } from "../../secrets/admin-client.ts";
-import { CERTIFICATE_OPTIONS, earlierInitialMembers, withCertificates } from "../../secrets/admin-files.ts";
-import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
+import { CERTIFICATE_OPTIONS, writeIfMissing } from "../../secrets/admin-files.ts";
 
 /** `kvadm cluster secure`. */
 export const secureCommand: Command = {
@@ -85,10 +84,17 @@ function alreadySecure({ args }: Run, { members }: Membership): Result {
 /** The cluster already exists, so its first admin must be added through the log. Returns whether it was missing. */
 async function registerAdmin(client: Client, firstAdmin: Token): Promise<boolean> {
   const verifier = verifierOf(firstAdmin);
-  const found = await findPrincipal(client, firstAdmin.id);
-  if (found?.keyTag === keyTagOf(verifier)) return false;
-  await client.createPrincipal(firstAdmin.id, { role: "admin", verifier });
-  return true;
+  const isRegistered = async () =>
+    (await findPrincipal(client, firstAdmin.id))?.keyTag === keyTagOf(verifier);
+  if (await isRegistered()) return false;
+  try {
+    await client.createPrincipal(firstAdmin.id, { role: "admin", verifier });
+    return true;
+  } catch (error) {
+    // A concurrent run may have registered the key from the same directory.
+    if (hasCode(error, "principal_exists") && (await isRegistered())) return false;
+    throw error;
+  }
 }
 
 /** Stages the node file for the next start. Returns false if it was already staged. */
@@ -116,22 +122,14 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
       "--out is missing: specify a new directory for the keys. If the package runs this node, run the command as root with --address instead",
     );
   const members = growth === undefined ? membership.members : [growth.member];
-  const earlier = await earlierInitialMembers(
-    run,
-    directory,
-    members.map(({ name, address }) => ({ name, ...address })),
-  );
-  if (earlier === undefined) {
+  const endpoints = members.map(({ name, address }) => ({ name, ...address }));
+  const earlier = await writeIfMissing(run, directory, endpoints, async () => {
     refuseWaiting(packaged);
     const deps = { crypto: new SystemCrypto(), random: new SystemRandom() };
     const taken = (await client.principals()).principals.map(({ id }) => id);
-    const secrets = addedClusterSecrets(
-      { clusterId, genesis, joined: { ...membership, members } },
-      taken,
-      deps,
-    );
-    await writeSecretDirectory(directory, await withCertificates(run, secrets));
-  } else if (earlier.cluster_id !== toHex(clusterId)) {
+    return addedClusterSecrets({ clusterId, genesis, joined: { ...membership, members } }, taken, deps);
+  });
+  if (earlier !== undefined && earlier.cluster_id !== toHex(clusterId)) {
     throw differs(
       `'${directory}' has the keys of another cluster: move it elsewhere, or specify another with --out`,
     );
