@@ -97,6 +97,17 @@ const TABLE: readonly Row[] = [
     before: () => succeed("shard create s/ --groups 1 --if-missing"),
     after: () => succeed("shard merge s/"),
   },
+  {
+    line: "shard move s/ home --shards 0-99",
+    before: () => succeed("shard create s/ --groups 1 --if-missing"),
+    after: () => succeed("shard merge s/"),
+  },
+  {
+    line: "shard merge s/",
+    before: () => succeed("shard create s/ --groups 1 --if-missing"),
+    isOnce: true,
+    isDone: async () => !(await kvadm("shard ls")).stdout.includes("s/"),
+  },
   { line: "key update app --role read-write" },
   { line: "upgrade finish --yes" },
   { line: "compact" },
