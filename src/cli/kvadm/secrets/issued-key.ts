@@ -33,13 +33,18 @@ interface Issue {
   readonly verb: "created" | "rotated";
 }
 
-/** Overlapping runs share `FILE.new`, and one could delete or replace the only copy of the other's token. */
-export function withKeyLock(
+/**
+ * Serializes the commands that change a principal. Overlapping runs share `FILE.new`, and one could delete or replace the only
+ * copy of the other's token.
+ */
+export function withKeyLock<T>(
   run: Run,
   id: string,
-  use: (checkLock: LockCheck) => Promise<Result>,
-): Promise<Result> {
-  return withAdmin(run, (client) => withCommandLock(run, client, `the key of ${id}`, use));
+  use: (checkLock: LockCheck, client: Client) => Promise<T>,
+): Promise<T> {
+  return withAdmin(run, (client) =>
+    withCommandLock(run, client, `the key of ${id}`, (checkLock) => use(checkLock, client)),
+  );
 }
 
 /** Creates a token, registers its verifier with the cluster, and reveals the token once that is confirmed. */

@@ -30,14 +30,14 @@ export async function rotateKey(run: Run): Promise<Result> {
   const graceMs = text === undefined ? 0 : parseDuration(text, "--grace", { msMax: ROTATION_GRACE_MS_MAX });
   const { out, cert } = filesOf(run);
   const others = await otherPrincipalsAt(run, id, { out, cert });
-  const { admitted } = await lookUp(run, id, out);
+  const { admitted } = await lookUp(run, id, keyFilesAt(out));
   return withKeyLock(admitted, id, (checkLock) => rotate(run, { id, graceMs, others }, checkLock));
 }
 
 async function rotate(run: Run, { id, graceMs, others }: Rotation, checkLock: LockCheck): Promise<Result> {
   const { out } = filesOf(run);
   const waiting = out === undefined ? undefined : waitingToken(out, id);
-  const { admitted, present } = await lookUp(run, id, out);
+  const { admitted, present } = await lookUp(run, id, keyFilesAt(out));
   // A rotation keeps the format, because the principal's clients may not support another.
   const format = namedKeyFormat(run) ?? present?.format ?? 2;
   if (present?.passwordTag !== undefined)
@@ -65,8 +65,7 @@ async function rotate(run: Run, { id, graceMs, others }: Rotation, checkLock: Lo
 async function lookUp(
   run: Run,
   id: string,
-  out: string | undefined,
-  files = out === undefined ? [] : [`${out}.new`, out],
+  files: readonly string[],
 ): Promise<{ readonly admitted: Run; readonly present: PrincipalItem | undefined }> {
   try {
     return { admitted: run, present: await withAdmin(run, (client) => findPrincipal(client, id)) };
@@ -75,6 +74,10 @@ async function lookUp(
     const [next, ...rest] = files.filter(isOwn);
     if (!hasCode(error, "forbidden") || next === undefined || !isOwn((await accessOf(run)).keyFile?.[1]))
       throw error;
-    return lookUp({ ...run, args: run.args.with("key-file", next) }, id, out, rest);
+    return lookUp({ ...run, args: run.args.with("key-file", next) }, id, rest);
   }
+}
+
+function keyFilesAt(out: string | undefined): readonly string[] {
+  return out === undefined ? [] : [`${out}.new`, out];
 }

@@ -17,11 +17,10 @@ import { isEncrypted } from "../../../shared/session/cluster-access.ts";
 import { withClient } from "../../../shared/session/session.ts";
 import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { KEY_OPTIONS } from "../../../shared/syntax/key-options.ts";
-import { type LockCheck, withCommandLock } from "../../command-lock.ts";
 import { findPrincipal, withAdmin } from "../../secrets/admin-client.ts";
 import { CA_OPTION } from "../../secrets/certificate-options.ts";
 import { ensureKey, rightsText } from "../../secrets/ensured-key.ts";
-import { issueKey, namedKeyFormat } from "../../secrets/issued-key.ts";
+import { issueKey, namedKeyFormat, withKeyLock } from "../../secrets/issued-key.ts";
 import { rotateKey } from "../../secrets/rotated-key.ts";
 import {
   limitedRights,
@@ -184,7 +183,8 @@ async function update(run: Run): Promise<Result> {
     throw usageError(
       "specify what to change: --role, --prefix, --read, --write, --password-file or --remove-password",
     );
-  const change = async (client: Client, checkLock: LockCheck) => {
+  // The new permissions are derived from the current ones, so an overlapping update would be lost.
+  const updated = await withKeyLock(run, id, async (checkLock, client) => {
     const present = await principalOf(client, id);
     const rights = namesRights(run) ? limitedRights(run, wantedRights(run, present)) : undefined;
     checkLock();
@@ -199,11 +199,7 @@ async function update(run: Run): Promise<Result> {
         Boolean(isRemoval ? present.passwordTag : passwordHash),
       ...(passwordHash !== undefined && { passwordTag: passwordTagOf(passwordHash) }),
     };
-  };
-  // The new permissions are derived from the current ones, so an overlapping update would be lost.
-  const updated = await withAdmin(run, (client) =>
-    withCommandLock(run, client, `the key of ${id}`, (checkLock) => change(client, checkLock)),
-  );
+  });
   if (namesRights(run) && updated.roles !== undefined)
     print(run, {
       note: `kvadm: ${id} keeps the permissions of its etcd roles (${updated.roles.join(", ")}); revoke them with etcdctl user revoke-role\n`,
