@@ -140,10 +140,13 @@ export class ImportTarget {
   }
 
   async #commit(steps: readonly TxnDo[]): Promise<number> {
-    const guard = { key: MARKER, revision: this.#marked };
+    // A finished import removes the marker too, so its absence does not show that the cluster is still empty.
+    const guard =
+      this.#marked === 0 ? { range: { prefix: "" }, exists: false } : { key: MARKER, revision: this.#marked };
     const { succeeded, revision } = await this.#client.txn({ if: [guard], do: steps });
     if (succeeded) return revision;
-    const message = "another kvadm import-etcd has taken over this cluster; wait for its result";
+    const message =
+      "another kvadm import-etcd has taken over this cluster, or a client has written to it; wait for that import, or stop the client";
     throw new ProgramError(message, { reason: "negative", code: "conflict" });
   }
 }

@@ -20,7 +20,7 @@ const NO_ETCD =
 const MARKER = "kvadm-import-etcd";
 const ALL_KEYS = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 /** The passes over etcd's keys. */
-const [COPYING, VERIFYING] = [2, 3];
+const [CHECKING, COPYING, VERIFYING] = [1, 2, 3];
 
 const kvadm = (argv: readonly string[], terminal = new FakeTerminal()) =>
   runOn(terminal, KVADM, ["import-etcd", ...argv]);
@@ -244,11 +244,14 @@ t.test("with a real etcd", { skip: NO_ETCD, timeout: 600_000 }, async (t) => {
     const compact = async () =>
       etcd.call("KV.Compact", { revision: (await put("a", "1")).header?.revision ?? 0 });
     await t.rejects(disturbed(COPYING, compact), { message: /compacted; stop the client that compacts it/ });
-    await t.rejects(
-      disturbed(COPYING, () => copy(plain)),
-      { code: "conflict" },
-    );
-    t.strictSame(await keysInKvd(), ["a"]);
+    for (const pass of [COPYING, CHECKING]) {
+      await t.rejects(
+        disturbed(pass, () => copy(plain)),
+        { code: "conflict" },
+      );
+      t.strictSame(await keysInKvd(), ["a"]);
+      await client.delete("a");
+    }
   });
 
   t.test("TLS, a client certificate and a password work, and their lack is explained", async (t) => {
