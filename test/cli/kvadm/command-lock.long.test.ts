@@ -2,11 +2,10 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { earlierPlanIn } from "../../../src/cli/shared/settings/new-node.ts";
-import { Caller } from "../../../src/client/calls/caller.ts";
 import { Client } from "../../../src/client/client.ts";
 import type { HeldLease } from "../../../src/client/locks/held-lease.ts";
 import { Operator } from "../../../src/client/operator.ts";
-import { assert, present } from "../../../src/core/base/assert.ts";
+import { present } from "../../../src/core/base/assert.ts";
 import { toHex } from "../../../src/core/base/bytes.ts";
 import { failure, KvdError } from "../../../src/core/base/errors.ts";
 import { keyTagOf } from "../../../src/core/kv/access/certified.ts";
@@ -16,12 +15,14 @@ import { readKeyFile } from "../../../src/system/io/key-file.ts";
 import { verifierOf } from "../../../src/system/io/principal-token.ts";
 import { startCluster } from "../../framework/clusters/test-cluster.ts";
 import { override, restoreOverrides } from "../../framework/override.ts";
+import { killedAfter, succeed as succeedOn, testOverlap } from "./overlap-table.ts";
 
 const cluster = await startCluster(t, { isEncrypted: true });
 const client = await cluster.client({ timeoutMs: 60_000 });
 const kvadm = cluster.kvadmLine;
-/** An unencrypted cluster, and another whose etcd API stands in for etcd. */
-const [plain, source] = await Promise.all([
+/** A cluster whose members are replaced, an unencrypted one, and one whose etcd API stands in for etcd. */
+const [renewed, plain, source] = await Promise.all([
+  startCluster(t, { isEncrypted: true }),
   startCluster(t, { nodes: 1 }),
   startCluster(t, { nodes: 1, hasEtcdApi: true }),
 ]);
@@ -37,18 +38,6 @@ const members = async () => (await client.operator.members()).membership.members
 const keyOfMember = async (name: string) => (await members()).find((one) => one.name === name)?.key;
 t.afterEach(restoreOverrides);
 
-interface Row {
-  readonly line: string;
-  readonly on?: typeof cluster;
-  /** The exit code of a complete run, if it is not 0. */
-  readonly status?: number;
-  /** Whether the command fails once its work is done. */
-  readonly isOnce?: true;
-  readonly before?: () => Promise<void>;
-  readonly after?: () => Promise<void>;
-  readonly isDone?: () => boolean | Promise<boolean>;
-}
-
 const hasOneClusterKey = () => new Set(clusterKeys().flat()).size === 1;
 const hasNodeFile = async () =>
   toHex(present(earlierPlanIn(join(cluster.dir, "n4.node"))?.keys?.pairs[0], "a key pair").publicKey) ===
@@ -59,19 +48,15 @@ const hasToken = (id: string) => async () =>
 const ADD = "member add n4 127.0.0.1:1 --out @/n4.node --if-missing";
 const REMOVE = "member remove n4";
 const CREATE = "key create --id app --role read-only --out @/app.key --if-missing";
+const succeed = (line: string) => succeedOn(cluster, line);
 const remove = () => succeed(REMOVE);
-
-async function succeed(line: string): Promise<void> {
-  const { status, stderr } = await kvadm(line);
-  assert(status === 0, stderr);
-}
 
 async function revoke(): Promise<void> {
   await succeed("key revoke app");
   rmSync(join(cluster.dir, "app.key"));
 }
 
-const TABLE: readonly Row[] = [
+testOverlap(t, cluster, isConnected, [
   { line: ROTATE, isDone: hasOneClusterKey },
   { line: "member rotate-key n2" },
   { line: CREATE, after: revoke, isDone: hasToken("app") },
@@ -87,26 +72,8 @@ const TABLE: readonly Row[] = [
   {
     line: REMOVE,
     before: () => succeed(ADD),
-    isOnce: true,
+    ifDone: [2],
     isDone: async () => (await members()).length === 3,
-  },
-  { line: "shard create s/ --groups 1", after: () => succeed("shard merge s/") },
-  { line: "group add n1 n2 n3 --if-missing" },
-  {
-    line: "shard rebalance s/ --groups 2",
-    before: () => succeed("shard create s/ --groups 1 --if-missing"),
-    after: () => succeed("shard merge s/"),
-  },
-  {
-    line: "shard move s/ home --shards 0-99",
-    before: () => succeed("shard create s/ --groups 1 --if-missing"),
-    after: () => succeed("shard merge s/"),
-  },
-  {
-    line: "shard merge s/",
-    before: () => succeed("shard create s/ --groups 1 --if-missing"),
-    isOnce: true,
-    isDone: async () => !(await kvadm("shard ls")).stdout.includes("s/"),
   },
   { line: "key update app --role read-write" },
   { line: "upgrade finish --yes" },
@@ -121,9 +88,11 @@ const TABLE: readonly Row[] = [
       toHex(present(keysAt("n4").pairs[0], "a key pair").publicKey) ===
       toHex(present(await keyOfMember("n4"), "a member")),
   },
+]);
+
+testOverlap(t, plain, async () => (await plain.kvadmLine("is-ready")).status === 0, [
   {
     line: "cluster secure --out @/prod --if-missing",
-    on: plain,
     after: async () => rmSync(join(plain.dir, "prod"), { recursive: true }),
     async isDone() {
       const tag = keyTagOf(verifierOf(readKeyFile(join(plain.dir, "prod/admin.key"))));
@@ -132,43 +101,22 @@ const TABLE: readonly Row[] = [
   },
   {
     line: `import-etcd ${source.etcdUrls()[0]}`,
-    on: plain,
-    isOnce: true,
+    ifDone: [1, 5],
     after: async () => void (await plainClient.deleteRange({ prefix: "" })),
     isDone: async () =>
       (await plainClient.range({ prefix: "" })).items.map(({ key }) => keyText(key)).join() === "a,b",
   },
-];
+]);
 
-/** Runs a command that loses contact for good after this many changes, besides its lock. Returns whether it got that far. */
-async function killedAfter(line: string, changes: number, run = kvadm): Promise<boolean> {
-  let left = changes;
-  const dead = new KvdError(failure("bad_request", "unknown", "killed"));
-  async function send<T>(request: () => Promise<T>, isChange: boolean | undefined): Promise<T> {
-    if (left === 0) throw dead;
-    if (isChange) left--;
-    const reply = await request();
-    if (left === 0) throw dead;
-    return reply;
-  }
-  override(
-    Caller.prototype,
-    "ask",
-    (ask) =>
-      (...args) =>
-        send(() => ask(...args), args[2].changes),
-  );
-  override(
-    Caller.prototype,
-    "change",
-    (change) =>
-      (...args) =>
-        send(() => change(...args), !args[0]().kind.startsWith("lease-")),
-  );
-  await run(line);
-  restoreOverrides();
-  return left === 0;
-}
+let newest = 3;
+testOverlap(t, renewed, async () => (await renewed.kvcli("set", "probe", "1")).status === 0, [
+  {
+    line: () => `member replace n${newest - 1} n${newest} --wait`,
+    before: () => renewed.join(`n${++newest}`),
+    after: () => renewed.stop(`n${newest - 1}`),
+    isDone: async () => (await renewed.kvadmLine("member ls")).stdout.match(/voter/g)?.length === 3,
+  },
+]);
 
 async function isConnected(): Promise<boolean> {
   const keys = clusterKeys();
@@ -178,29 +126,9 @@ async function isConnected(): Promise<boolean> {
   return isAccepted;
 }
 
-for (const { line, on = cluster, status = 0, isOnce, before, after, isDone = () => true } of TABLE)
-  t.test(`kvadm ${line} can overlap, and be repeated after a crash`, async (t) => {
-    await before?.();
-    const statuses = (await Promise.all([1, 2, 3].map(() => on.kvadmProcess(line)))).map((one) => one.status);
-    if (isOnce) t.ok(statuses.includes(status));
-    else t.same(statuses, [status, status, status]);
-    t.ok((await isDone()) && (await isConnected()), "after three runs at once");
-    await after?.();
-    for (let changes = 1, isKilled = true; isKilled; changes++) {
-      await before?.();
-      isKilled = await killedAfter(line, changes, on.kvadmLine);
-      t.ok(await isConnected(), `after change ${changes}`);
-      // This saves the wait for the lock to expire.
-      for (const { id } of (await client.leases()).leases) await client.revokeLease(id);
-      if (!(isOnce && (await isDone()))) t.match(await on.kvadmLine(line), { status });
-      t.ok(await isDone());
-      await after?.();
-    }
-  });
-
 t.test("the lock of a crashed command expires, and no lock leaves a trace", async (t) => {
   const { revision } = await client.put("probe", "1");
-  await killedAfter(ROTATE, 1);
+  await killedAfter(cluster, ROTATE, 1);
   t.match(await kvadm(ROTATE), {
     status: 0,
     stderr: /waiting: another kvadm command is changing the cluster key/,

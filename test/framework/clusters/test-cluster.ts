@@ -38,8 +38,8 @@ export class TestCluster extends DevCluster {
   /** Splits the line at spaces. `@` stands for the cluster's directory. */
   readonly kvadmLine = (line: string) => this.kvadm(...this.#wordsOf(line));
   /** Like `kvadmLine`, but in a process of its own. */
-  readonly kvadmProcess = (line: string) =>
-    runProgram("kvadm", this.#wordsOf(line), { environment: this.#environment(), timeoutMs: 90_000 });
+  readonly kvadmProcess = (line: string, script?: string) =>
+    runProgram("kvadm", this.#wordsOf(line), { environment: this.#environment(), timeoutMs: 90_000, script });
 
   /** Opens a client, which is closed before the nodes stop. */
   async client(options: Partial<ClientOptions> = {}): Promise<Client> {

@@ -18,11 +18,14 @@ export function runProgram(
     readonly environment?: Readonly<Record<string, string>>;
     /** Another built checkout than this one. */
     readonly checkout?: string;
+    /** Runs in place of the program's file. */
+    readonly script?: string | undefined;
   } = {},
 ): Promise<Ended> {
   const inherited = Object.entries(process.env).filter(([variable]) => !variable.startsWith("KVD_"));
   const env = { ...Object.fromEntries(inherited), ...options.environment };
-  const child = spawn(process.execPath, [join(options.checkout ?? REPOSITORY, "bin", name), ...args], {
+  const script = options.script ?? join(options.checkout ?? REPOSITORY, "bin", name);
+  const child = spawn(process.execPath, [script, ...args], {
     env,
     stdio: ["ignore", "pipe", "pipe"],
   });

@@ -1,6 +1,6 @@
 import { type GroupId, type NodeId, ROOT_GROUP } from "../../../../core/base/ids.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
-import { groupOf } from "../../../../core/kv/shards/map.ts";
+import { groupOf, type ShardGroup } from "../../../../core/kv/shards/map.ts";
 import { leastLoaded, removalPlan, replacementPlan } from "../../../../core/kv/shards/plans.ts";
 import { knownGroup, parseGroup } from "../../../../system/text/shard-text.ts";
 import { nodeName } from "../../../../tools/monitor/group-poll.ts";
@@ -94,9 +94,7 @@ function add(run: Run): Promise<Result> {
   return editMap(run, (layout) => {
     if (isPinned) {
       const members = namedNodes(run, layout);
-      const isThere = layout.map.groups.some(
-        (one) => one.isPinned && !one.isRetired && one.members.join() === members.join(),
-      );
+      const isThere = layout.map.groups.some((one) => isPinnedTo(one, members));
       return ifMissing && isThere ? [] : [{ kind: "add-group", members, isPinned }];
     }
     const placed = layout.map.groups.filter(({ isRetired }) => !isRetired).map(({ members }) => members);
@@ -112,10 +110,18 @@ function replace(run: Run): Promise<Result> {
     const { map } = layout;
     const members = namedNodes(run, layout);
     const group = groupOf(map, knownGroup(map, id));
-    if (group?.isRetired !== false) throw usageError(`group ${id} is being removed; see kvadm shard ls`);
-    const isSame = group.isPinned && group.size === undefined && group.members.join() === members.join();
+    if (group?.isRetired !== false) {
+      // An earlier run has added the new group, so this one only waits for the moves.
+      if (map.groups.some((one) => one.id > id && isPinnedTo(one, members))) return [];
+      throw usageError(`group ${id} is being removed; see kvadm shard ls`);
+    }
+    const isSame = isPinnedTo(group, members) && group.size === undefined;
     return isSame ? [] : replacementPlan(map, id, { members, isPinned: true });
   });
+}
+
+function isPinnedTo(group: ShardGroup, members: readonly NodeId[]): boolean {
+  return group.isPinned && !group.isRetired && group.members.join() === members.join();
 }
 
 async function showMembers(run: Run): Promise<Result> {

@@ -145,7 +145,10 @@ export class MemberChanges {
     });
   }
 
-  /** Only `kvadm group recover` can move the shards of a group that has no majority, even if it has none already. */
+  /**
+   * The health verdict decides whether service continues. This guards the data of a group that is already down, where the verdict
+   * allows any repair: without a majority, only `kvadm group recover` could move its shards, and that may lose writes.
+   */
   #lostMajority(name: string): string | undefined {
     const { roster } = this.#context;
     const { map, answering } = this.#groups;
