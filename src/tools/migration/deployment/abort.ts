@@ -9,6 +9,7 @@ import { accessDigest } from "../snapshot/etcd-access.ts";
 import { endDryRun } from "./dry-run.ts";
 import { fence } from "./fence.ts";
 import { asAdmin, FIRST_SLOT, type Journal, type Migration, type Origin, unsafe } from "./machine.ts";
+import { withMachineLock } from "./machine-lock.ts";
 import { endpointOf, type PlannedMember } from "./plan-file.ts";
 import { startBackup, untilServing } from "./serving.ts";
 import { saveTo } from "./to-etcd.ts";
@@ -22,6 +23,19 @@ export type Aborted =
 
 /** Aborts an incomplete migration or rollback on this machine. Without `force`, it rejects if writes may be lost. */
 export async function abortMigration(migration: Migration, force: boolean): Promise<Aborted> {
+  const { machine } = migration;
+  // Without the package, the directory to lock may be one that this user cannot create.
+  if (!existsSync(machine.services.settingsDirectory)) return { outcome: "nothing_begun" };
+  const wasRollingBack = machine.journal()?.stage === "closed";
+  return withMachineLock(migration, async () => {
+    const journal = machine.journal();
+    // Another command has aborted the rollback meanwhile. This one must not go on to abort the migration itself.
+    if (wasRollingBack && !(journal && "open" in journal)) return { outcome: "door_open" };
+    return abort(migration, force);
+  });
+}
+
+async function abort(migration: Migration, force: boolean): Promise<Aborted> {
   const { plan, machine } = migration;
   await endDryRun(machine);
   const journal = machine.journal();
@@ -50,6 +64,13 @@ export async function abortMigration(migration: Migration, force: boolean): Prom
       "loseWrites",
       unsafe("would_lose_writes", `${lost}: kvadm move back copies all writes to etcd`),
     );
+  await machine.services.stopBackup();
+  await machine.services.stopNode();
+  // Once the data is set aside, a rerun could not tell that the node has accepted nothing.
+  if ((await machine.hasAccepted()) === false) {
+    const { member, settingsBefore } = journal;
+    await machine.record({ plan: journal.plan, member, settingsBefore, stage: "restoring" });
+  }
   const kept = await machine.retire(journal);
   await machine.record(undefined);
   return { outcome: "given_up", kept, lost };

@@ -203,10 +203,13 @@ export async function inTemporary<Value>(
     return await use(made);
   } finally {
     await removeTree(directory);
-    // Another member's command may have put something there.
-    for (let at = dirname(directory); at.startsWith(made); at = dirname(at))
-      await rmdir(at).catch(() => undefined);
+    await removeEmpty(dirname(directory), made);
   }
+}
+
+/** Removes `directory` and its parents up to `topmost`, except those in which a command has left something. */
+export async function removeEmpty(directory: string, topmost: string): Promise<void> {
+  for (let at = directory; at.startsWith(topmost); at = dirname(at)) await rmdir(at).catch(() => undefined);
 }
 
 /** Used in the names of archived directories. */

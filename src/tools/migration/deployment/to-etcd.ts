@@ -24,6 +24,7 @@ import {
   unsafe,
   withAdvice,
 } from "./machine.ts";
+import { withMachineLock } from "./machine-lock.ts";
 import { Meeting, meetingOf } from "./meeting.ts";
 import { replaceMemberData } from "./member-data.ts";
 import { databasePath, lockDatabase } from "./member-file.ts";
@@ -62,12 +63,13 @@ interface BackOptions {
 }
 
 /** Runs the rollback on this machine. Rejects with a ProgramError. */
-export async function migrateToEtcd(
-  migration: Migration,
-  { tool, isDryRun, force }: BackOptions,
-): Promise<Returned> {
+export async function migrateToEtcd(migration: Migration, options: BackOptions): Promise<Returned> {
+  await migration.machine.services.demandUsable();
+  return withMachineLock(migration, () => rollBack(migration, options));
+}
+
+async function rollBack(migration: Migration, { tool, isDryRun, force }: BackOptions): Promise<Returned> {
   const { machine } = migration;
-  await machine.services.demandUsable();
   const begun = machine.journal();
   const hasReturned = begun?.stage === "returned";
   // This machine has nothing left to restore, and its etcdutl may have been a temporary copy from an image.

@@ -17,6 +17,7 @@ import {
   unsafe,
   withAdvice,
 } from "./machine.ts";
+import { withMachineLock } from "./machine-lock.ts";
 import { Meeting, meetingOf } from "./meeting.ts";
 import {
   choiceOf,
@@ -52,6 +53,7 @@ export interface Migrated {
   readonly rehearsed?: DryRunResult;
 }
 
+type Mode = "now" | "wait" | "dry-run";
 type Started = Extract<Journal, { stage: "started" | "moved" }>;
 type Place = Pick<OwnEtcd, "member" | "unit">;
 
@@ -59,12 +61,13 @@ type Place = Pick<OwnEtcd, "member" | "unit">;
  * Runs the migration on this machine. A `dry-run` only tests it. `wait` does that first if etcd still runs, and then
  * waits for etcd to stop. Rejects with a ProgramError.
  */
-export async function migrateToKvd(
-  migration: Migration,
-  mode: "now" | "wait" | "dry-run",
-): Promise<Migrated> {
+export async function migrateToKvd(migration: Migration, mode: Mode): Promise<Migrated> {
+  await migration.machine.services.demandUsable();
+  return withMachineLock(migration, () => migrate(migration, mode));
+}
+
+async function migrate(migration: Migration, mode: Mode): Promise<Migrated> {
   const { plan, machine } = migration;
-  await machine.services.demandUsable();
   const journal = resumable(migration);
   if (journal !== undefined && journal.stage !== "restoring") {
     const { member } = journal;
