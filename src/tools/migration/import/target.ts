@@ -102,6 +102,8 @@ export class ImportTarget {
   /** Marks all revisions up to etcd's revision plus one as compacted. Returns the store's revision. */
   async hideEarlierRevisions(etcdRevision: number): Promise<number> {
     const { revision } = await this.#client.advanceRevision(etcdRevision + 2);
+    // After another import has finished, this revision would include the writes of clients.
+    await this.#commit([]);
     await this.#client.raiseFloor(revision);
     return revision;
   }

@@ -254,6 +254,22 @@ t.test("with a real etcd", { skip: NO_ETCD, timeout: 600_000 }, async (t) => {
     }
   });
 
+  t.test("a copy that is overtaken after its verification hides no later revision", async (t) => {
+    const advancing = t.capture(client, "advanceRevision", async function (this: typeof client, to: number) {
+      if (advancing.calls.length > 0) {
+        await copy(plain);
+        await client.put("later", "");
+      }
+      return Object.getPrototypeOf(client).advanceRevision.call(this, to);
+    });
+    await t.rejects(
+      disturbed(0, async () => undefined),
+      { code: "conflict" },
+    );
+    const { floor, revision } = await client.floor();
+    t.ok(floor < revision);
+  });
+
   t.test("TLS, a client certificate and a password work, and their lack is explained", async (t) => {
     const look = (...argv: string[]) => copy(...argv, "--dry-run");
     t.match(await look(secure, "--cacert", ca, "--cert", admin, "--key", admin), { status: 0 });
