@@ -3,6 +3,7 @@
 
 import type { Operator } from "../../client/operator.ts";
 import { AUDIT_PAGE_MAX } from "../../core/base/limits.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
 import type { MembersView } from "../../core/wire/member-messages.ts";
 import { memberOfView } from "./change.ts";
 
@@ -29,9 +30,8 @@ export function halfDone(view: MembersView, { old, fresh }: Replacement): HalfDo
   if (isInitialMember || come.id < left.id) return "impossible";
   if (come.role !== "voter") return "likely";
   const isNewest = come.id === membership.nextNodeId - 1;
-  const voters = membership.members.filter(({ role }) => role === "voter").length;
   // A cluster normally has an odd number of voters, and an even number during a replacement.
-  return isNewest && voters % 2 === 0 ? "likely" : "doubtful";
+  return isNewest && votersOf(view).length % 2 === 0 ? "likely" : "doubtful";
 }
 
 /**
@@ -55,15 +55,29 @@ export async function wasMember(
   return audited.length + unaudited.length >= removedCount ? "no" : "unknown";
 }
 
-/** The last step, which removes the old node if still present. Undefined until the new node is a voter. */
+/**
+ * The last step, which removes the old node if still present. Undefined until the new node is a voter. Throws a ProgramError if the new
+ * node has replaced another voter since the command saw `before`.
+ */
 export async function lastStepOf(
   operator: Pick<Operator, "members" | "changeMembers">,
   { old, fresh }: Replacement,
+  before: MembersView,
 ): Promise<((dryRun: boolean) => Promise<MembersView>) | undefined> {
   const view = await operator.members();
   if (memberOfView(view, fresh).role !== "voter") return undefined;
   const { members, epoch } = view.membership;
   if (members.every(({ name }) => name !== old)) return async () => view;
+  const [earlier, voters] = [votersOf(before).filter((name) => name !== fresh), votersOf(view)];
+  const removed = earlier.find((name) => !voters.includes(name));
+  if (removed !== undefined && voters.length <= earlier.length && voters.length % 2 === 1) {
+    const message = `${removed} was removed meanwhile, so without ${old} only ${voters.length - 1} voters would remain: replace ${old} with another new node`;
+    throw new ProgramError(message, { reason: "negative", code: "conflict" });
+  }
   // The epoch is the one that was just checked, so the old node is never removed without its replacement.
   return (dryRun) => operator.changeMembers({ epoch, step: { kind: "remove", name: old }, dryRun });
+}
+
+function votersOf({ membership }: MembersView): readonly string[] {
+  return membership.members.filter(({ role }) => role === "voter").map(({ name }) => name);
 }

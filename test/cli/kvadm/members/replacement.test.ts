@@ -81,7 +81,7 @@ t.test("the old node is removed only from a membership in which the new one vote
       asked.push(change);
       return members();
     };
-    return lastStepOf({ members, changeMembers }, { old: "n1", fresh: "n4" });
+    return lastStepOf({ members, changeMembers }, { old: "n1", fresh: "n4" }, viewOf(INITIAL_MEMBERS));
   };
   t.equal(await stepIn(withLearner(INITIAL_MEMBERS, joining(4), "joining")), undefined);
   await t.rejects(stepIn(INITIAL_MEMBERS), { code: "no_member", message: /n4 is no longer a member/ });
@@ -89,6 +89,8 @@ t.test("the old node is removed only from a membership in which the new one vote
   t.strictSame(asked, []);
   await (await stepIn(FOUR))?.(false);
   t.strictSame(asked, [{ epoch: FOUR.epoch, step: { kind: "remove", name: "n1" }, dryRun: false }]);
+  await t.rejects(stepIn(without(FOUR, nodeId(2))), { code: "conflict" }, "n4 has replaced n2");
+  t.ok(await stepIn(without(FIVE, nodeId(2))), "n5 has replaced n2");
 });
 
 t.test("a name is known never to have been a member's only if all former members are known", async (t) => {

@@ -357,9 +357,13 @@ async function replace(run: Run): Promise<Result | ExitCode> {
       const { address, role } = memberOfView(view, fresh);
       if (args.flag("if-missing") && role === "joining")
         await addAndWriteFile(run, client, { kind: "add", name: fresh, address, vote: true });
+      else if (args.has("address") && role === "joining")
+        print(run, {
+          note: `kvadm: ${fresh} was added earlier; if it has no node file, repeat this with --if-missing\n`,
+        });
     }
     if (args.flag("wait")) await awaitVote(run, client, fresh);
-    return finishReplacing(run, client, { old, fresh });
+    return finishReplacing(run, client, { old, fresh }, view);
   });
 }
 
@@ -372,9 +376,10 @@ async function finishReplacing(
   run: Run,
   client: Client,
   { old, fresh }: Replacement,
+  before: MembersView,
 ): Promise<Result | ExitCode> {
   const dryRun = run.args.flag("dry-run");
-  const removeOld = await lastStepOf(client.operator, { old, fresh });
+  const removeOld = await lastStepOf(client.operator, { old, fresh }, before);
   if (removeOld === undefined) {
     const text = `${fresh} is not a voter yet; once it is: kvadm member replace ${old} ${fresh}\n`;
     return { kind: "replacement_pending", json: { old, new: fresh }, text, status: EXIT_CODES.negative };
