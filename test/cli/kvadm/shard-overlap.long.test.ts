@@ -84,3 +84,18 @@ testOverlap(t, cluster, async () => (await client.put("probe", "1")).revision > 
     isDone: async () => (await map()).groups.filter((one) => one.isPinned && !one.isRetired).length === 1,
   },
 ]);
+
+t.test("a change of a group's members fails if another is already moving its shards elsewhere", async (t) => {
+  await lose("s/", [2, 3]);
+  const [retired, nodes] = [group, [1, 2, 3].map(nodeId)];
+  await client.shards.change(({ map }) => [
+    { kind: "add-group", members: nodes, isPinned: true },
+    { kind: "add-group", members: nodes.slice(0, 2), isPinned: true },
+    { kind: "assign", prefix: textBytes("s/"), targets: ALL_HOME.map(() => (map.nextGroup + 1) as GroupId) },
+    { kind: "retire-group", id: retired },
+  ]);
+  t.match(await cluster.kvadmLine(`group members ${retired} n1 n2 n3`), {
+    status: 2,
+    stderr: /being removed/,
+  });
+});

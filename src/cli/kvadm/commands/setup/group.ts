@@ -1,6 +1,6 @@
 import { type GroupId, type NodeId, ROOT_GROUP } from "../../../../core/base/ids.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
-import { groupOf, type ShardGroup } from "../../../../core/kv/shards/map.ts";
+import { groupOf, type ShardGroup, type ShardMap } from "../../../../core/kv/shards/map.ts";
 import { leastLoaded, removalPlan, replacementPlan } from "../../../../core/kv/shards/plans.ts";
 import { knownGroup, parseGroup } from "../../../../system/text/shard-text.ts";
 import { nodeName } from "../../../../tools/monitor/group-poll.ts";
@@ -112,12 +112,21 @@ function replace(run: Run): Promise<Result> {
     const group = groupOf(map, knownGroup(map, id));
     if (group?.isRetired !== false) {
       // An earlier run has added the new group, so this one only waits for the moves.
-      if (map.groups.some((one) => one.id > id && isPinnedTo(one, members))) return [];
+      const successor = successorOf(map, id);
+      if (successor !== undefined && isPinnedTo(successor, members)) return [];
       throw usageError(`group ${id} is being removed; see kvadm shard ls`);
     }
     const isSame = isPinnedTo(group, members) && group.size === undefined;
     return isSame ? [] : replacementPlan(map, id, { members, isPinned: true });
   });
+}
+
+/** The group that gets all remaining shards of a retired group, if there is one. */
+function successorOf({ groups, prefixes }: ShardMap, id: GroupId): ShardGroup | undefined {
+  const targets = prefixes.flatMap(({ owners, targets }) =>
+    targets.filter((_, shard) => owners[shard] === id),
+  );
+  return groups.find((one) => targets.length > 0 && targets.every((target) => target === one.id));
 }
 
 function isPinnedTo(group: ShardGroup, members: readonly NodeId[]): boolean {
