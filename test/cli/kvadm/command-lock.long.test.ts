@@ -159,6 +159,23 @@ t.test("overlapping updates of one principal all take effect", async (t) => {
   t.match(await kvadm("key ls"), { stdout: /^app +read-only +b\//m });
 });
 
+t.test("an update that outlasts its lock does not report success", async (t) => {
+  let lease: HeldLease | undefined;
+  override(Client.prototype, "holdLease", (holdLease) => async (id) => (lease = await holdLease(id)));
+  override(Client.prototype, "changeAccess", (changeAccess) => async (...args) => {
+    lease?.lose("has expired");
+    await client.revokeLease(lease?.leaseId ?? 0);
+    return changeAccess(...args);
+  });
+  t.match(await kvadm("key update app --prefix c/"), { status: 1, stderr: /its lock expired/ });
+});
+
+t.test("a second directory of keys comes with a warning", async (t) => {
+  const cluster = await startCluster(t, { nodes: 1 });
+  t.notMatch(await cluster.kvadmLine("cluster secure --out @/one"), { stderr: /warning/ });
+  t.match(await cluster.kvadmLine("cluster secure --out @/two"), { status: 0, stderr: /files from one run/ });
+});
+
 t.test("a rotation whose lock expires during an outage starts again", async (t) => {
   const { holdLease } = Client.prototype;
   const holding = t.capture(Client.prototype, "holdLease", async function (this: Client, id: number) {

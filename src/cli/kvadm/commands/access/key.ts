@@ -165,7 +165,9 @@ async function create(run: Run): Promise<Result> {
     grants.length === 0 && passwordHash === ""
       ? client.createPrincipal(id, { role, prefix, verifier })
       : client.changeAccess({ kind: "add-principal", id, role, prefix, grants, verifier, passwordHash });
-  if (!ifMissing) return issueKey(run, { id, format, isRepeatable: false, verb: "created" }, tell);
+  const issue = () => issueKey(run, { id, format, isRepeatable: false, verb: "created" }, tell);
+  // An update of a revoked principal with this ID may still be running.
+  if (!ifMissing) return run.args.has("id") ? withKeyLock(run, id, issue) : issue();
   return ensureKey(
     run,
     { id, format, role, prefix, grants, unlimited, hasPassword: passwordHash !== "" },
@@ -191,6 +193,8 @@ async function update(run: Run): Promise<Result> {
     // Update permissions last, because an admin may be dropping its own.
     if (passwordHash !== undefined) await client.changeAccess({ kind: "set-password", id, passwordHash });
     if (rights !== undefined) await client.changeAccess({ kind: "set-rights", id, ...rights });
+    // A write that was delayed past the lock may have undone another update.
+    checkLock();
     return {
       ...present,
       ...rights,

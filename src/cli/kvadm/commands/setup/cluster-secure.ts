@@ -32,6 +32,10 @@ import { findPrincipal } from "../../secrets/admin-client.ts";
 import { CERTIFICATE_OPTIONS, writeIfMissing } from "../../secrets/admin-files.ts";
 
 /** `kvadm cluster secure`. */
+const OTHER_ADMIN =
+  "kvadm: warning: this cluster already has an admin. If an earlier run created it, " +
+  "give all nodes their files from one run: nodes with the keys of different runs cannot communicate\n";
+
 export const secureCommand: Command = {
   usage: "secure",
   describe: "enable encryption on a running cluster",
@@ -163,6 +167,7 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
     text: [
       growth?.packagedFile ? restartAdvice(growth, directory) : addKeysAdvice(told, directory),
       usersAdvice(others),
+      others.some(({ role }) => role === "admin") ? { note: OTHER_ADMIN } : "",
     ],
   };
 }
