@@ -1,6 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
 import { assert } from "../core/base/assert.ts";
+import { BOUNDS } from "../core/base/bounds.ts";
 import type { Address } from "../core/base/seams.ts";
 import { Writer } from "../core/calls/writer.ts";
 import type { AccessChange } from "../core/kv/access/access-change.ts";
@@ -137,7 +138,7 @@ type Restriction = Pick<ClientSession, "rights" | "proxy" | "calls" | "writer"> 
   readonly updates: UpdateQueue;
 };
 
-export type Seams = Pick<ClientSystem, "clock" | "timers" | "random">;
+export type Seams = Pick<ClientSystem, "clock" | "timers" | "random" | "bounds">;
 type WriteMethod =
   | "put"
   | "putJson"
@@ -185,12 +186,12 @@ export class Client {
     this.#calls =
       limits?.calls ??
       ("calls" in system ? system.calls : new Dispatcher(options.endpoints, system, options));
-    const { clock, timers, random } = system;
+    const { clock, timers, random, bounds = BOUNDS } = system;
     const { rights, proxy } = limits ?? {};
     const calls = this.#calls;
     this.#writer = limits?.writer ?? new Writer(random.bytes(CLIENT_BYTES), calls.time, clock);
     this.#updates = limits?.updates ?? new UpdateQueue(timers);
-    const caller = new Caller({ calls, writer: this.#writer, clock, timers, options, rights, proxy });
+    const caller = new Caller({ calls, writer: this.#writer, clock, timers, bounds, options, rights, proxy });
     this.#caller = caller;
     this.operator = new Operator(caller);
     this.shards = new Shards(caller, calls.directory);

@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { dirname, join } from "node:path";
 import t from "tap";
+import { Bound } from "../../src/core/base/bounds.ts";
 import { ROOT_GROUP, slot } from "../../src/core/base/ids.ts";
 import { EventHistory } from "../../src/core/kv/history/event-history.ts";
 import { PastRecord } from "../../src/core/kv/history/past-record.ts";
@@ -41,7 +42,7 @@ t.test(
 
     const source = { state: disk, events: new EventHistory(disk, machine) };
     const at = (key: string, revision: number): string => {
-      const found = new PastRecord(source, text(key), revision).run(new WorkBudget(1000));
+      const found = new PastRecord(source, text(key), revision).run(new WorkBudget(new Bound(1000)));
       if (found?.kind !== "known") return `known from ${found?.since} on`;
       return found.record === undefined ? "absent" : Buffer.from(found.record.value).toString();
     };

@@ -1,3 +1,4 @@
+import type { Bounds } from "../../core/base/bounds.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import type { GroupId } from "../../core/base/ids.ts";
 import { DEFAULT_TIMEOUT_MS, SOURCE_CHARACTERS_MAX } from "../../core/base/limits.ts";
@@ -44,6 +45,7 @@ export interface ClientSession {
   readonly writer: Writer;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly bounds: Bounds;
   readonly options: ClientOptions;
   /** The permissions that apply to requests, or undefined if unrestricted. */
   readonly rights: Rights | undefined;
@@ -89,6 +91,10 @@ export class Caller {
   /** How many times the client has switched to a restored cluster. */
   get restores(): number {
     return this.#session.calls.directory.restores;
+  }
+
+  get bounds(): Bounds {
+    return this.#session.bounds;
   }
 
   get isOnlyUnsharded(): boolean {

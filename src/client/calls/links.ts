@@ -1,3 +1,4 @@
+import type { Bounds } from "../../core/base/bounds.ts";
 import { EMPTY_BYTES, equalBytes } from "../../core/base/bytes.ts";
 import { ELECTION_TIMEOUT_MS, MESSAGE_BYTES_MAX } from "../../core/base/limits.ts";
 import type { Address, Clock, Crypto, Lookup, Network, Random, Timers } from "../../core/base/seams.ts";
@@ -67,6 +68,8 @@ export interface ClientSystem {
   readonly timers: Timers;
   readonly random: Random;
   readonly crypto: Crypto;
+  /** BOUNDS by default. */
+  readonly bounds?: Bounds | undefined;
   /** Warns of a likely mistake in the code that is calling `method`. */
   readonly warnCaller?: (message: string, method: (...args: never[]) => unknown, code: string) => void;
   /** Absent where hosts are IP addresses only. */

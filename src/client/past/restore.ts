@@ -1,6 +1,6 @@
 import { compareBytes, equalBytes } from "../../core/base/bytes.ts";
 import { hasCode, KvdError } from "../../core/base/errors.ts";
-import { TTL_MS_MIN, TXN_OPERATIONS_MAX } from "../../core/base/limits.ts";
+import { TTL_MS_MIN } from "../../core/base/limits.ts";
 import { keyAccess } from "../../core/kv/access/key-access.ts";
 import { isOverwrittenLock, leaseInKey } from "../../core/kv/lock-key.ts";
 import { locateTogether } from "../../core/kv/shards/location.ts";
@@ -18,14 +18,11 @@ import { Diff, type IsAlike } from "./diff.ts";
 import { RevisionSet } from "./revision-set.ts";
 import type { PastSource } from "./revisions.ts";
 
-/** Each key needs a nested transaction with one compare and one write. */
-export const BATCH_KEYS_MAX = Math.floor(TXN_OPERATIONS_MAX / 3);
 /** Per-key overhead added to its size, so that one limit bounds both memory and work. */
 const KEY_WEIGHT = 4 * 1024;
 const BATCH_WEIGHT_MAX = 2 * 1024 * 1024;
 /** A node may execute all batches in flight in one iteration. With more, a busy one would miss heartbeats. */
 const IN_FLIGHT_WEIGHT_MAX = 2 * 1024 * 1024;
-const IN_FLIGHT_BATCHES_MAX = 128;
 /** The maximum number of cached lease states. */
 const LEASES_MAX = 10_000;
 /** A TTL counts as shortened only if it lost more than this, because the clocks of two machines are compared. */
@@ -111,7 +108,10 @@ export class Restore {
         done.catch(() => undefined);
         inFlight.push({ weight: batch.weight, done });
         weight += batch.weight;
-        while (weight > IN_FLIGHT_WEIGHT_MAX || inFlight.length >= IN_FLIGHT_BATCHES_MAX) {
+        while (
+          weight > IN_FLIGHT_WEIGHT_MAX ||
+          this.#source.caller.bounds.restoreBatchesInFlight.isReachedBy(inFlight.length)
+        ) {
           const oldest = inFlight.shift();
           weight -= oldest?.weight ?? 0;
           yield* (await oldest?.done) ?? [];
@@ -187,12 +187,14 @@ export class Restore {
   }
 
   async *#batches(steps: Steps): AsyncGenerator<Batch, void, undefined> {
+    const { restoreBatchKeys } = this.#source.caller.bounds;
     let batch: Batch = { steps: [], weight: 0 };
     for await (const step of steps) {
       const { key, before, after } = step.difference;
       const weight = KEY_WEIGHT + key.length + (before?.value.length ?? 0) + (after?.value.length ?? 0);
       const [first] = batch.steps;
-      const isFull = batch.steps.length === BATCH_KEYS_MAX || batch.weight + weight > BATCH_WEIGHT_MAX;
+      const isFull =
+        restoreBatchKeys.isReachedBy(batch.steps.length) || batch.weight + weight > BATCH_WEIGHT_MAX;
       if (first !== undefined && (isFull || !this.#goTogether(first.difference, step.difference))) {
         yield batch;
         batch = { steps: [], weight: 0 };

@@ -1,7 +1,6 @@
 import { compareBytes, keyAfter } from "../../core/base/bytes.ts";
 import { hasCode } from "../../core/base/errors.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
-import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../core/base/limits.ts";
 import { pause } from "../../core/calls/pause.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { RangePage as PageBuilder } from "../../core/kv/read-range.ts";
@@ -105,9 +104,10 @@ async function merged(
   size: PageSize,
   how: Merging,
 ): Promise<RangePage> {
-  const limit = Math.min(size.limit, RANGE_PAGE_KEYS_MAX);
-  const bytesMax = Math.min(size.bytesMax, RANGE_PAGE_BYTES_MAX);
-  const bounds = new PageBuilder({ limit, bytesMax, keysOnly: false });
+  const { bounds } = how.caller;
+  const limit = Math.min(size.limit, bounds.pageKeys.max);
+  const bytesMax = Math.min(size.bytesMax, bounds.pageKeyBytes.max);
+  const page = new PageBuilder({ ...size, keysOnly: false }, bounds);
   const items: RangeItem[] = [];
   const answers: (Answered & FreshAnswer)[] = [];
   for (let start: Uint8Array | undefined = first; start !== undefined; ) {
@@ -116,7 +116,7 @@ async function merged(
     if (stretch === undefined) continue;
     for (const reply of stretch.replies) answers.push(answeredAs(reply, options));
     for (const item of stretch.items) {
-      if (!bounds.offer(item.key, item.record)) return { items, more: true, ...answers.reduce(together) };
+      if (!page.offer(item.key, item.record)) return { items, more: true, ...answers.reduce(together) };
       items.push(item);
     }
     start = stretch.nextKey;

@@ -1,3 +1,4 @@
+import { BOUNDS, type Bounds } from "../base/bounds.ts";
 import type { KeyRecord } from "./key-record.ts";
 import type { Scope } from "./shards/shard.ts";
 import { walkScope } from "./shards/walk.ts";
@@ -34,9 +35,11 @@ export interface RangeAnswer {
 export class RangePage {
   readonly #query: Pick<RangeQuery, "limit" | "bytesMax" | "keysOnly">;
   readonly #items: { key: Uint8Array; record: KeyRecord }[] = [];
+  readonly #bounds: Bounds;
   #bytes = 0;
 
-  constructor(query: Pick<RangeQuery, "limit" | "bytesMax" | "keysOnly">) {
+  constructor(query: Pick<RangeQuery, "limit" | "bytesMax" | "keysOnly">, bounds = BOUNDS) {
+    this.#bounds = bounds;
     this.#query = query;
   }
 
@@ -44,10 +47,14 @@ export class RangePage {
   offer(key: Uint8Array, record: KeyRecord): boolean {
     const { limit, bytesMax, keysOnly } = this.#query;
     const itemBytes = ITEM_BYTES + key.length + (keysOnly ? 0 : record.value.length);
-    const isFull = this.#items.length >= limit || this.#bytes + itemBytes > bytesMax;
-    if (isFull && this.#items.length > 0) return false;
+    const { pageKeys, pageKeyBytes } = this.#bounds;
+    const count = this.#items.length;
+    const bytes = this.#bytes + itemBytes;
+    const isFull =
+      count >= limit || bytes > bytesMax || pageKeys.isReachedBy(count) || pageKeyBytes.isExceededBy(bytes);
+    if (isFull && count > 0) return false;
     this.#items.push({ key, record: keysOnly ? { ...record, value: NO_VALUE } : record });
-    this.#bytes += itemBytes;
+    this.#bytes = bytes;
     return true;
   }
 
@@ -60,11 +67,14 @@ export class RangePage {
  * Reads an interval up to the query's bounds; a first item above `bytesMax` is still returned, so that the reader makes
  * progress.
  */
-export function readRange(reader: StateReader, query: RangeQuery): RangeAnswer {
-  const page = new RangePage(query);
+export function readRange(reader: StateReader, query: RangeQuery, bounds = BOUNDS): RangeAnswer {
+  const page = new RangePage(query, bounds);
   if (query.scope !== undefined) {
-    const nextKey = walkScope(reader.range(query.start, query.end), query.scope, (key, record) =>
-      page.offer(key, record),
+    const nextKey = walkScope(
+      reader.range(query.start, query.end),
+      query.scope,
+      (key, record) => page.offer(key, record),
+      bounds.shardScanRows,
     );
     return nextKey === undefined ? page.answer(false) : { ...page.answer(true), nextKey };
   }

@@ -5,6 +5,7 @@
 
 import { LIGHT, OVERLOAD_MS } from "../../core/admission/fair-queue.ts";
 import { assert } from "../../core/base/assert.ts";
+import { BOUNDS, type Bounds } from "../../core/base/bounds.ts";
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { type Failure, failure } from "../../core/base/errors.ts";
 import { ROOT_GROUP, type Slot } from "../../core/base/ids.ts";
@@ -83,6 +84,7 @@ interface StreamCall extends CallRecord {
 export class CallStream {
   readonly time = new ClusterTime();
   readonly clock: Clock;
+  readonly bounds: Bounds;
   /** Identifies the etcd listener's writes. */
   readonly writer: Writer;
   /** The highest applied slot seen in any response. */
@@ -107,12 +109,18 @@ export class CallStream {
   /** `renewRights` reloads the principals and cancels requests that have lost a permission. Later responses wait for it. */
   constructor(
     stream: MessageStream,
-    { clock, timers, random }: { clock: Clock; timers: Timers; random: Random },
+    {
+      clock,
+      timers,
+      random,
+      bounds = BOUNDS,
+    }: { clock: Clock; timers: Timers; random: Random; bounds?: Bounds | undefined },
     renewRights?: () => Promise<unknown>,
   ) {
     this.#renewRights = renewRights;
     this.#stream = stream;
     this.clock = clock;
+    this.bounds = bounds;
     this.#timers = timers;
     this.writer = new Writer(random.bytes(CLIENT_BYTES), this.time, clock);
     this.#longWrites = new LongWrites(stream);

@@ -2,6 +2,7 @@
 // and keys and changes are returned in etcd's encoding, so nothing is converted twice.
 
 import { assert } from "../../core/base/assert.ts";
+import type { Bounds } from "../../core/base/bounds.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
 import { DEFAULT_TIMEOUT_MS, EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
 import { type RequestOptions, SHARDED } from "../../core/calls/call.ts";
@@ -71,6 +72,10 @@ export class NodePort {
   /** Returns a copy of the port with overridden options, such as a caller's. */
   with(options: Partial<PortOptions>): NodePort {
     return new NodePort(this.#stream, Object.assign({}, this.#options, options));
+  }
+
+  get bounds(): Bounds {
+    return this.#stream.bounds;
   }
 
   /** Reads at this level reflect everything this gateway has observed, and need no leader. */

@@ -10,8 +10,6 @@ import type { SettledBatch } from "./requests/writes/proposals.ts";
 import type { Writes } from "./requests/writes/writes.ts";
 import type { Snapshots } from "./state/snapshots/snapshots.ts";
 
-/** The maximum number of slots applied per loop iteration. */
-const SLOTS_PER_ITERATION_MAX = 64;
 /**
  * The time budget for one `run` call; a single slot that exceeds it is paused. A node cannot send or answer heartbeats while
  * applying, so a longer run could trigger an election.
@@ -52,12 +50,12 @@ export class Applier {
 
   /** Applies chosen slots in order. `groups` share the iteration. Returns true if more work is ready. */
   run(groups = 1): boolean {
-    const { state, time, proposals, compaction, consensus, clock } = this.#context;
+    const { state, time, proposals, compaction, consensus, clock, bounds } = this.#context;
     if (this.isPaused) return false;
     const startMs = clock.nowMs();
     let nowMs = startMs;
     const isResuming = state.isMidSlot;
-    for (let count = 0; count < SLOTS_PER_ITERATION_MAX / groups; count++) {
+    for (let count = 0; !bounds.slotsPerIteration.isReachedBy(count * groups); count++) {
       const value = state.next();
       if (value === undefined) return false;
       const slot = state.applied;

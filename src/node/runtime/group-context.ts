@@ -42,7 +42,7 @@ export function groupContext(node: NodeContext, core: GroupCore): GroupContext {
       group === ROOT_GROUP ? roster : { members: membership.members, nameOf: (id) => roster.nameOf(id) },
     alarms: alarms.of(group),
     replies: new Replies(node, core.head),
-    proposals: new Proposals(),
+    proposals: new Proposals(node.bounds),
     compaction: new Compaction(options.history, core.state.machine),
     snapshotStorage: storage.snapshots(group),
   };

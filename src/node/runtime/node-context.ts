@@ -1,3 +1,4 @@
+import type { Bounds } from "../../core/base/bounds.ts";
 import type { ClusterVersion } from "../../core/base/cluster-version.ts";
 import type { GroupId, NodeId } from "../../core/base/ids.ts";
 import type { Machine } from "../../core/kv/machine.ts";
@@ -26,6 +27,7 @@ import type { Space } from "./space/space.ts";
  */
 export interface NodeContext extends NodeDeps, MembersView {
   readonly options: NodeOptions;
+  readonly bounds: Bounds;
   readonly identity: Identity;
   /** The id and the name of this node. */
   readonly self: NodeId;

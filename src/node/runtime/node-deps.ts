@@ -1,3 +1,4 @@
+import type { Bounds } from "../../core/base/bounds.ts";
 import type { GroupId } from "../../core/base/ids.ts";
 import type { Metrics } from "../../core/base/metrics.ts";
 import type {
@@ -85,6 +86,8 @@ export interface NodeDeps {
   readonly onNews?: (() => void) | undefined;
   /** Records the last few minutes for `kvadm trace capture`. Absent if disabled. */
   readonly recorder?: NodeRecorder | undefined;
+  /** BOUNDS by default. */
+  readonly bounds?: Bounds | undefined;
   /** Called after each protocol step. */
   readonly onStep?: StepObserver | undefined;
 }

@@ -1,3 +1,4 @@
+import { BOUNDS } from "../../core/base/bounds.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { MESSAGE_BYTES_MAX, TICK_MS } from "../../core/base/limits.ts";
 import type { PrincipalTable } from "../../core/kv/access/principal.ts";
@@ -63,12 +64,12 @@ export class KvdNode {
 
   /** Builds from the bottom up: the root group's log and state, the links, the members, the groups, and last the loop. */
   constructor(options: NodeOptions, deps: NodeDeps) {
-    const { storage, clock, crypto, log, keys } = deps;
+    const { storage, clock, crypto, log, keys, bounds = BOUNDS } = deps;
     const { identity } = storage;
     const health = openHealth(options, deps);
     const consensus = new Consensus(ROOT_GROUP, deps, options);
     const roster = new Roster(identity, consensus.membership, options.moved);
-    const state = new State(ROOT_GROUP, { storage, crypto, log: consensus }, consensus.view.chosen);
+    const state = new State(ROOT_GROUP, { storage, crypto, bounds, log: consensus }, consensus.view.chosen);
     const time = new ClusterClock(clock, state);
     const leader = roster.hintOf(consensus.view.leader);
     const home = {
@@ -86,6 +87,7 @@ export class KvdNode {
       ...deps,
       ...health,
       options,
+      bounds,
       identity,
       self: identity.node,
       name: ownMember(identity).name,

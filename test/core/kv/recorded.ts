@@ -1,3 +1,4 @@
+import { Bound } from "../../../src/core/base/bounds.ts";
 import type { Slot } from "../../../src/core/base/ids.ts";
 import type { Operation } from "../../../src/core/kv/command.ts";
 import type { ChangeRecord, EventReader } from "../../../src/core/kv/history/change-record.ts";
@@ -58,9 +59,12 @@ export class Recorded {
 /** A key's changes at `upTo` and earlier, newest first. */
 export function changesOf(events: EventReader, key: string, upTo = events.revision): ChangeRecord[] {
   const found: ChangeRecord[] = [];
-  new PastChanges(events, text(key), upTo).run(new WorkBudget(Number.POSITIVE_INFINITY), (event) => {
-    found.push(event);
-    return true;
-  });
+  new PastChanges(events, text(key), upTo).run(
+    new WorkBudget(new Bound(Number.POSITIVE_INFINITY)),
+    (event) => {
+      found.push(event);
+      return true;
+    },
+  );
   return found;
 }

@@ -2,6 +2,7 @@ import { hash } from "node:crypto";
 import { Client } from "../../../src/client/client.ts";
 import type { ClientOptions } from "../../../src/client/options.ts";
 import { present } from "../../../src/core/base/assert.ts";
+import { BOUNDS, Bound } from "../../../src/core/base/bounds.ts";
 import { copyBytes } from "../../../src/core/base/bytes.ts";
 import { CLUSTER_LATEST } from "../../../src/core/base/cluster-version.ts";
 import type { Failure } from "../../../src/core/base/errors.ts";
@@ -93,11 +94,19 @@ export class World implements Clock, Timers, Random {
     const { state, events, revision } = this;
     if (isPast(request))
       return present(
-        pastAnswer(request, { state, events, machine: this.#machine }).run(new WorkBudget(1e9)),
+        pastAnswer(request, { state, events, machine: this.#machine, bounds: BOUNDS }).run(
+          new WorkBudget(new Bound(1e9)),
+        ),
         "it is found",
       );
     const nowMs = this.timeMs + this.#nowMs;
-    return readAnswer(request, { state, revision, machine: this.#machine, time: { timeMs: nowMs } });
+    return readAnswer(request, {
+      state,
+      revision,
+      machine: this.#machine,
+      time: { timeMs: nowMs },
+      bounds: BOUNDS,
+    });
   }
 
   /** Applies a command in the next slot. */

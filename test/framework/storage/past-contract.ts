@@ -1,6 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import type { Test } from "tap";
 import { present } from "../../../src/core/base/assert.ts";
+import { Bound } from "../../../src/core/base/bounds.ts";
 import { EMPTY_BYTES } from "../../../src/core/base/bytes.ts";
 import { CLUSTER_LATEST, type ClusterVersion } from "../../../src/core/base/cluster-version.ts";
 import { ROOT_GROUP, slot } from "../../../src/core/base/ids.ts";
@@ -197,7 +198,9 @@ export class PastStore {
 
   rangeAt(revision: number) {
     const page = { limit: 10_000, bytesMax: 2 ** 30, keysOnly: false };
-    return new PastRange(this.#source(), { ...EVERY_KEY, ...page, revision }).run(new WorkBudget(2 ** 30));
+    return new PastRange(this.#source(), { ...EVERY_KEY, ...page, revision }).run(
+      new WorkBudget(new Bound(2 ** 30)),
+    );
   }
 
   /** Counts in the smallest iterations, and in several requests. */
@@ -208,10 +211,10 @@ export class PastStore {
         ...EVERY_KEY,
         start,
         revision,
-        workMax,
+        workMax: new Bound(workMax),
       });
-      let found: Counted | undefined = count.run(new WorkBudget(1));
-      while (found === undefined) found = count.run(new WorkBudget(1));
+      let found: Counted | undefined = count.run(new WorkBudget(new Bound(1)));
+      while (found === undefined) found = count.run(new WorkBudget(new Bound(1)));
       keys += found.keys;
       start = found.nextKey;
     }

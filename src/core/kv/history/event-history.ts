@@ -13,9 +13,10 @@
  * Compaction raises the lowest readable revision through the log, so all replicas agree on what can be read. Each node
  * removes compacted rows asynchronously, which never affects responses.
  */
+
 import { assert, present } from "../../base/assert.ts";
+import { BOUNDS, type Bounds } from "../../base/bounds.ts";
 import { equalBytes } from "../../base/bytes.ts";
-import { SLOT_KEYS_MAX } from "../../base/limits.ts";
 import type { KeyRecord } from "../key-record.ts";
 import { keyText } from "../key-text.ts";
 import type { AppliedState } from "../state.ts";
@@ -35,10 +36,6 @@ export interface EventMarks {
 
 /** The cost of finding a row by its revision, in changes scanned. */
 const SEEK_COST = 8;
-/** A revision is cached by key once a lookup scans more than this many of its changes. */
-const NARROW_CHANGES = 64;
-/** Several revisions are cached, because a range read alternates between the revisions that changed its keys. */
-const WIDE_BYTES_MAX = 20 * 1024 * 1024;
 /** Approximate memory overhead of a cached change, excluding its key and value. */
 const CACHED_CHANGE_BYTES = 400;
 
@@ -54,6 +51,7 @@ interface WideRevision {
 export class EventHistory implements EventReader {
   readonly #state: AppliedState;
   readonly #marks: EventMarks;
+  readonly #bounds: Bounds;
   /** Keyed by revision, in insertion order. */
   readonly #wide = new Map<number, WideRevision>();
   #wideBytes = 0;
@@ -61,7 +59,8 @@ export class EventHistory implements EventReader {
   #timed: { readonly revision: number; readonly wallMs: number | undefined } | undefined;
 
   /** The caller must keep `marks` in sync with `state`. */
-  constructor(state: AppliedState, marks: EventMarks) {
+  constructor(state: AppliedState, marks: EventMarks, bounds = BOUNDS) {
+    this.#bounds = bounds;
     this.#state = state;
     this.#marks = marks;
   }
@@ -162,10 +161,10 @@ export class EventHistory implements EventReader {
       // The changes of one revision may span several rows.
       if (found !== undefined || row.revision > revision) break;
       ofRevision += events.length;
-      if (ofRevision > NARROW_CHANGES) break;
+      if (this.#bounds.uncachedChanges.isExceededBy(ofRevision)) break;
     }
     budget?.spend(looked);
-    const isWide = (found === undefined ? ofRevision : looked) > NARROW_CHANGES;
+    const isWide = this.#bounds.uncachedChanges.isExceededBy(found === undefined ? ofRevision : looked);
     return isWide ? this.#remember(key, revision, budget) : found;
   }
 
@@ -177,7 +176,7 @@ export class EventHistory implements EventReader {
     this.#forget(revision);
     this.#wideBytes += bytes;
     for (const oldest of this.#wide.keys()) {
-      if (this.#wideBytes <= WIDE_BYTES_MAX) break;
+      if (!this.#bounds.cachedRevisionBytes.isExceededBy(this.#wideBytes)) break;
       this.#forget(oldest);
     }
     this.#wide.set(revision, { changes, isWhole, bytes });
@@ -196,7 +195,7 @@ export class EventHistory implements EventReader {
     let stretch: ChangeRecord[] = [];
     let isWhole = true;
     for (const row of this.#state.eventRows(revision)) {
-      if (stretch.length > SLOT_KEYS_MAX) {
+      if (this.#bounds.cachedChanges.isExceededBy(stretch.length)) {
         isWhole = false;
         if (stretch.some((event) => equalBytes(event.key, key))) break;
         budget?.spend(stretch.length);

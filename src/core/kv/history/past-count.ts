@@ -1,3 +1,4 @@
+import type { Bound } from "../../base/bounds.ts";
 import type { KeyInterval, ListedHead } from "../key-record.ts";
 import type { Counted } from "../state.ts";
 import { type HeadLists, knownHeads } from "./known-keys.ts";
@@ -9,7 +10,7 @@ export interface CountQuery extends KeyInterval {
   /** Must be at least `compacted` on every call to `run`. */
   readonly revision: number;
   /** Approximate work limit, which keeps the reply within its timeout. Each key costs at least one unit. */
-  readonly workMax: number;
+  readonly workMax: Bound;
   /** Selects the keys to count. Defaults to all. */
   readonly includes?: (key: Uint8Array) => boolean;
 }
@@ -37,7 +38,7 @@ export class PastCount {
   /** Returns undefined if the work budget runs out. */
   run(budget: WorkBudget): Counted | undefined {
     // Finish the search in progress, or the next request would have to restart it.
-    if (this.#work >= this.query.workMax && this.#search === undefined)
+    if (this.query.workMax.isReachedBy(this.#work) && this.#search === undefined)
       return { keys: this.#keys, nextKey: this.#start };
     const { spent } = budget;
     const hasEnded = this.#walk(budget);

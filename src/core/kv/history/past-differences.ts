@@ -1,3 +1,4 @@
+import { BOUNDS, type Bounds } from "../../base/bounds.ts";
 import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import type { KeyRecord } from "../key-record.ts";
 import type { RangeQuery } from "../read-range.ts";
@@ -8,8 +9,6 @@ import { NextChange } from "./next-change.ts";
 import { type FoundRecord, PastRecord, type PastSource } from "./past-record.ts";
 import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
 
-/** Approximate work limit per page, which keeps the reply within its timeout. An unchanged key costs one unit. */
-const PAGE_WORK_MAX = 50_000;
 /** Approximate encoded size of a difference, excluding its key and values. */
 const DIFFERENCE_BYTES = 96;
 
@@ -55,6 +54,7 @@ interface Searches {
 export class PastDifferences {
   readonly #source: Source;
   readonly #query: DifferencesQuery;
+  readonly #bounds: Bounds;
   readonly #differences: KeyDifference[] = [];
   /** All keys before this one have been processed. */
   #start: Uint8Array;
@@ -63,7 +63,8 @@ export class PastDifferences {
   #bytes = 0;
   #work = 0;
 
-  constructor(source: Source, query: DifferencesQuery) {
+  constructor(source: Source, query: DifferencesQuery, bounds = BOUNDS) {
+    this.#bounds = bounds;
     this.#source = source;
     this.#query = query;
     this.#start = query.start;
@@ -137,7 +138,14 @@ export class PastDifferences {
 
   #isFull(): boolean {
     const { limit, bytesMax } = this.#query;
-    return this.#differences.length >= limit || this.#bytes >= bytesMax || this.#work >= PAGE_WORK_MAX;
+    const { pageEvents, pageEventBytes, diffWork } = this.#bounds;
+    const count = this.#differences.length;
+    if (count >= limit || this.#bytes >= bytesMax) return true;
+    return (
+      pageEvents.isReachedBy(count) ||
+      pageEventBytes.isReachedBy(this.#bytes) ||
+      diffWork.isReachedBy(this.#work)
+    );
   }
 
   #page(nextKey: Uint8Array | undefined): DifferencesPage {

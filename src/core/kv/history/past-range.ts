@@ -1,4 +1,5 @@
 import { assert } from "../../base/assert.ts";
+import { BOUNDS } from "../../base/bounds.ts";
 import { concatBytes, equalBytes } from "../../base/bytes.ts";
 import type { KeyRecord } from "../key-record.ts";
 import { type RangeAnswer, RangePage, type RangeQuery } from "../read-range.ts";
@@ -34,10 +35,10 @@ export class PastRange {
   /** The search for the key at `#start`, if it takes more than one iteration. */
   #search: PastRecord | undefined;
 
-  constructor(source: Source, query: PastRangeQuery) {
+  constructor(source: Source, query: PastRangeQuery, bounds = BOUNDS) {
     this.#source = source;
     this.#query = query;
-    this.#page = new RangePage(query);
+    this.#page = new RangePage(query, bounds);
     this.#start = query.start;
   }
 

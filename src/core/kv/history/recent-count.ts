@@ -56,7 +56,7 @@ export class RecentCount {
 
   #begin(budget: WorkBudget): Correction | PastCount {
     const { revision, workMax } = this.query;
-    const stored = this.#source.state.countStored?.(this.query, STORED_KEYS_FACTOR * workMax);
+    const stored = this.#source.state.countStored?.(this.query, STORED_KEYS_FACTOR * workMax.max);
     budget.spend((stored?.keys ?? 0) / STORED_KEYS_PER_WORK);
     const [first, last] = [Math.min(revision, stored?.revision ?? 0), this.#source.events.revision];
     if (stored === undefined || last - first > stored.keys) return new PastCount(this.#source, this.query);

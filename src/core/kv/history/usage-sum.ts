@@ -1,3 +1,4 @@
+import { BOUNDS, type Bounds } from "../../base/bounds.ts";
 import { compareBytes } from "../../base/bytes.ts";
 import { isInInterval, type KeyInterval } from "../key-record.ts";
 import { keyText, textBytes } from "../key-text.ts";
@@ -7,10 +8,6 @@ import type { PastSource } from "./past-record.ts";
 import type { Folding, Usage, UsageCursor, UsageStep } from "./usage.ts";
 import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
 
-/** Approximate work limit per step, which keeps the reply within its timeout. Each key costs at least one unit. */
-const STEP_WORK_MAX = 50_000;
-/** Approximate reply size limit per step. */
-const STEP_BYTES_MAX = 256 * 1024;
 /** Encoded size of one usage entry, excluding its name. */
 const SUM_BYTES = 36;
 
@@ -39,10 +36,12 @@ export class UsageSum {
   #pending: ChangeRecord[] = [];
   /** The resume row within a revision, and the number of that revision's changes before it. */
   #within: { readonly revision: number; readonly part: number; readonly seen: number } | undefined;
+  readonly #bounds: Bounds;
   #work = 0;
   #replyBytes = 0;
 
-  constructor(source: PastSource<AppliedState>, query: UsageQuery, cursor: UsageCursor) {
+  constructor(source: PastSource<AppliedState>, query: UsageQuery, cursor: UsageCursor, bounds = BOUNDS) {
+    this.#bounds = bounds;
     this.#source = source;
     this.#query = query;
     this.#cursor = cursor;
@@ -53,12 +52,13 @@ export class UsageSum {
     if (this.#cursor?.kind === "keys") this.#cursor = this.#sumKeys(this.#cursor.from, budget);
     if (this.#cursor?.kind === "history") this.#cursor = this.#sumHistory(this.#cursor, budget);
     this.#work += budget.spent;
-    if (this.#cursor !== undefined && this.#work < STEP_WORK_MAX && !this.#isFull()) return undefined;
+    if (this.#cursor !== undefined && !this.#bounds.usageWork.isReachedBy(this.#work) && !this.#isFull())
+      return undefined;
     return { sums: [...this.#sums.values()], next: this.#cursor };
   }
 
   #isFull(): boolean {
-    return this.#replyBytes >= STEP_BYTES_MAX;
+    return this.#bounds.usageBytes.isReachedBy(this.#replyBytes);
   }
 
   #sumKeys(from: Uint8Array, budget: WorkBudget): UsageCursor {

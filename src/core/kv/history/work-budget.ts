@@ -1,13 +1,15 @@
+import type { Bound } from "../../base/bounds.ts";
+
 /** Value bytes per additional unit of work, to account for checksum verification. */
 export const BYTES_PER_WORK = 2048;
 
 /** The work budget for one event loop iteration, measured in changes scanned. */
 export class WorkBudget {
-  readonly #most: number;
+  readonly #bound: Bound;
   #spent = 0;
 
-  constructor(most: number) {
-    this.#most = most;
+  constructor(bound: Bound) {
+    this.#bound = bound;
   }
 
   get spent(): number {
@@ -15,7 +17,7 @@ export class WorkBudget {
   }
 
   get isSpent(): boolean {
-    return this.#spent >= this.#most;
+    return this.#bound.isReachedBy(this.#spent);
   }
 
   /** Work is charged afterward, so the last step may exceed the budget. */

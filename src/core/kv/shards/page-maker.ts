@@ -1,4 +1,5 @@
 import { assert } from "../../base/assert.ts";
+import { BOUNDS, type Bounds } from "../../base/bounds.ts";
 import { prefixEnd } from "../../base/bytes.ts";
 import { isDoomed } from "../clearings.ts";
 import { encodeExecuted } from "../exactly-once/executed-layout.ts";
@@ -11,14 +12,9 @@ import type { ExecutedRecord } from "../slot-effects.ts";
 import type { AppliedState } from "../state.ts";
 import type { Move } from "./map.ts";
 import type { CopyCursor, CopyPage, MovedRow, RowPosition } from "./page.ts";
-import { PAGE_ROWS_MAX } from "./page.ts";
 import { isInScope } from "./shard.ts";
 import { walkScope } from "./walk.ts";
 
-/** Soft page size limit. The last item may exceed it. */
-const PAGE_BYTES = 1024 * 1024;
-/** Maximum changes and results scanned per page. */
-const ITEMS_SEEN_MAX = 8_000;
 /** Approximate size of a stored result, excluding its values. */
 const RESULT_BYTES = 256;
 
@@ -50,10 +46,12 @@ export class PageMaker {
   readonly #source: SourceState;
   readonly #rows = new Map<string, MovedRow>();
   readonly #results: ExecutedRecord[] = [];
+  readonly #bounds: Bounds;
   #bytes = 0;
   #seen = 0;
 
-  constructor(source: SourceState) {
+  constructor(source: SourceState, bounds = BOUNDS) {
+    this.#bounds = bounds;
     this.#source = source;
   }
 
@@ -101,15 +99,25 @@ export class PageMaker {
   }
 
   #isFull(): boolean {
-    return this.#rows.size >= PAGE_ROWS_MAX || this.#bytes >= PAGE_BYTES || this.#seen >= ITEMS_SEEN_MAX;
+    const { copyPageKeys, copyPageBytes, copyPageWork } = this.#bounds;
+    return (
+      copyPageKeys.isReachedBy(this.#rows.size) ||
+      copyPageBytes.isReachedBy(this.#bytes) ||
+      copyPageWork.isReachedBy(this.#seen)
+    );
   }
 
   #walk(move: Move, start: Uint8Array): Uint8Array | undefined {
-    return walkScope(this.#source.reader.range(start, prefixEnd(move.prefix)), move, (key, record) => {
-      if (this.#isFull()) return false;
-      this.#add(key, record);
-      return true;
-    });
+    return walkScope(
+      this.#source.reader.range(start, prefixEnd(move.prefix)),
+      move,
+      (key, record) => {
+        if (this.#isFull()) return false;
+        this.#add(key, record);
+        return true;
+      },
+      this.#bounds.shardScanRows,
+    );
   }
 
   #followChanges(move: Move, from: RowPosition): RowPosition {

@@ -1,11 +1,12 @@
+import { BOUNDS } from "../../base/bounds.ts";
 import { BOOLEAN, BYTES, checked, listOf, optional, type Shape, struct, WHOLE } from "../../base/shape.ts";
 import { invalidKeyReason, invalidValueReason } from "../arguments/invalid-reasons.ts";
 import { WALL_MS_MAX } from "../history/event-layout.ts";
 import type { KeyRecord } from "../key-record.ts";
 import type { LeaseIds } from "../lease-id.ts";
 
-/** Maximum keys per page. A page is applied in one slot, so this bounds the pause that a move causes. */
-export const PAGE_ROWS_MAX = 1_000;
+/** Maximum keys per page. */
+export const PAGE_ROWS_MAX = BOUNDS.copyPageKeys.max;
 
 /** A position in a row sequence: the row number and the count of processed items. */
 export interface RowPosition {

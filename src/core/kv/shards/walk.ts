@@ -1,10 +1,12 @@
+import { Bound } from "../../base/bounds.ts";
 import type { KeyRecord } from "../key-record.ts";
 import type { Scope } from "./shard.ts";
 import { isInScope } from "./shard.ts";
 
-/** Maximum rows and bytes scanned per iteration. */
-const SEEN_ROWS_MAX = 4_000;
+/** Maximum bytes scanned per iteration. */
 const SEEN_BYTES_MAX = 8 * 1024 * 1024;
+/** The rows that a command scans. Its result depends on this, so it is the same on every node and in every release. */
+const COMMAND_ROWS = new Bound(4_000);
 
 /**
  * Passes the rows in `scope` to `take`, which returns false to defer a row. Most rows may belong to other shards, so
@@ -14,11 +16,12 @@ export function walkScope(
   rows: Iterable<readonly [Uint8Array, KeyRecord]>,
   scope: Scope,
   take: (key: Uint8Array, record: KeyRecord) => boolean,
+  rowsMax: Bound,
 ): Uint8Array | undefined {
   let seen = 0;
   let bytes = 0;
   for (const [key, record] of rows) {
-    if (seen++ === SEEN_ROWS_MAX || bytes > SEEN_BYTES_MAX) return key;
+    if (rowsMax.isReachedBy(seen++) || bytes > SEEN_BYTES_MAX) return key;
     if (isInScope(key, scope) && !take(key, record)) return key;
     bytes += record.value.length;
   }
@@ -32,10 +35,15 @@ export function keysInScope(
   limit: number,
 ): { readonly keys: readonly Uint8Array[]; readonly nextKey: Uint8Array | undefined } {
   const keys: Uint8Array[] = [];
-  const nextKey = walkScope(rows, scope, (key) => {
-    if (keys.length === limit) return false;
-    keys.push(key);
-    return true;
-  });
+  const nextKey = walkScope(
+    rows,
+    scope,
+    (key) => {
+      if (keys.length === limit) return false;
+      keys.push(key);
+      return true;
+    },
+    COMMAND_ROWS,
+  );
   return { keys, nextKey };
 }

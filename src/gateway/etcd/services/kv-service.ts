@@ -1,3 +1,4 @@
+import { BOUNDS } from "../../../core/base/bounds.ts";
 import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import { clearOperation, clearOrStep } from "../../../core/calls/clear.ts";
 import type { IdOptions } from "../../../core/calls/request-id.ts";
@@ -25,8 +26,8 @@ import { txn } from "./txn.ts";
 import { putStep } from "./txn-request.ts";
 
 /** etcd's KV service. Transactions that exceed the given operation limit are rejected. */
-export function kvService(txnOperationsMax: number): Service<"KV"> {
-  const lists = new ListCounts();
+export function kvService(txnOperationsMax: number, bounds = BOUNDS): Service<"KV"> {
+  const lists = new ListCounts(bounds);
   return {
     async Range(request, call) {
       checkKey(request);

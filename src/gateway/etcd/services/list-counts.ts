@@ -1,10 +1,8 @@
+import { BOUNDS, type Bound } from "../../../core/base/bounds.ts";
 import { compareBytes, copyBytes } from "../../../core/base/bytes.ts";
 import { equalRights, type Rights } from "../../../core/kv/access/rights.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
-
-/** The number of lists cached. An evicted list is recounted. */
-const LISTS_MAX = 1024;
 
 /** The remaining keys of a list. */
 export interface Remainder extends KeyInterval {
@@ -27,6 +25,11 @@ export class ListCounts {
     string,
     { readonly start: Uint8Array; readonly count: number; readonly rights: Rights | undefined }
   >();
+  readonly #lists: Bound;
+
+  constructor({ etcdLists } = BOUNDS) {
+    this.#lists = etcdLists;
+  }
 
   /** A caller with other permissions may not be allowed to count the keys before its page. */
   plan(rest: Remainder, rights: Rights | undefined): Counting {
@@ -43,7 +46,7 @@ export class ListCounts {
     this.#known.delete(name);
     this.#known.set(name, { start: copyBytes(rest.start), count, rights });
     const [oldest = name] = this.#known.keys();
-    if (this.#known.size > LISTS_MAX) this.#known.delete(oldest);
+    if (this.#lists.isExceededBy(this.#known.size)) this.#known.delete(oldest);
   }
 }
 

@@ -192,7 +192,11 @@ export class Groups {
     const { state, consensus } = this.touch(id)?.group ?? {};
     if (state === undefined || state.refusal !== undefined || state.applied !== consensus?.view.chosen)
       return undefined;
-    return new PageMaker(state).salvage(move, cursor, this.#revisionAfterLoss(id, state.machine.revision));
+    return new PageMaker(state, this.#context.bounds).salvage(
+      move,
+      cursor,
+      this.#revisionAfterLoss(id, state.machine.revision),
+    );
   }
 
   /** A group's revision jumps only when it adopts shards, which have the revisions of the root group or of an earlier move. */

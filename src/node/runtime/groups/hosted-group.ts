@@ -34,13 +34,13 @@ export class HostedGroup {
   #balance = new LeaderBalance();
 
   constructor(context: NodeContext, id: GroupId, root: RootTime) {
-    const { options, storage, crypto, clock } = context;
+    const { options, storage, crypto, clock, bounds } = context;
     this.#clock = clock;
     this.#activeMs = clock.nowMs();
     this.#currentMs = this.#activeMs;
 
     const consensus = new Consensus(id, context, options);
-    const state = new State(id, { storage, crypto, log: consensus }, consensus.view.chosen);
+    const state = new State(id, { storage, crypto, bounds, log: consensus }, consensus.view.chosen);
     const head = { applied: slot(0), revision: state.machine.revision, leader: undefined };
     this.time = new BorrowedClock(root, clock);
     this.group = new Group(context, { consensus, state, time: this.time, head });

@@ -29,8 +29,6 @@ import type { AnswerObserver } from "../node-recorder.ts";
 
 /** The final attempt starts this long before the deadline, so that an error still arrives in time. */
 const NOTICE_MS = 50;
-/** The pages for one request stop at this size, or when the gateway has this many unread bytes. It requests the rest itself. */
-const PAGES_BYTES_MAX = 2 ** 20;
 
 export const CALLER_GONE = failure("timeout", "not_applied", "the client disconnected");
 
@@ -42,7 +40,10 @@ interface Home {
 
 /** The stream to the gateway, and the requests awaiting retry. The gateway limits their count and size. */
 export class GatewayPort {
-  readonly context: Pick<NodeContext, "clock" | "gatewayStream" | "identity" | "rights" | "sources">;
+  readonly context: Pick<
+    NodeContext,
+    "bounds" | "clock" | "gatewayStream" | "identity" | "rights" | "sources"
+  >;
   readonly home: Home;
   /** Unique per gateway process, so that it never receives a reply meant for its predecessor. */
   link = (OWN_LINK - 1) as LinkId;
@@ -197,7 +198,11 @@ export class GatewayCall {
     const request = this.#pageRequest(reply, index);
     if (request === undefined) return finish();
     this.#port.home.ask(request, (body) => {
-      if (body.kind === "failure" || this.#port.unreadBytes > PAGES_BYTES_MAX) return finish();
+      if (
+        body.kind === "failure" ||
+        this.#port.context.bounds.portPageBytes.isExceededBy(this.#port.unreadBytes)
+      )
+        return finish();
       this.#send({ ...reply, body }, request);
       this.#sendWithPages(reply, index + 1, onSent);
     });
@@ -206,9 +211,10 @@ export class GatewayCall {
   #pageRequest({ id, body, revision: current }: Reply, index: number): Request | undefined {
     const txn = body.kind === "result" && body.result.kind === "txn" ? body.result : undefined;
     const query = this.head.pages[txn?.succeeded === false ? "failure" : "success"][index];
-    const bytesMax = PAGES_BYTES_MAX - this.#sentBytes;
-    if (query === undefined || bytesMax <= 0) return undefined;
-    const { clock, rights } = this.#port.context;
+    const { clock, rights, bounds } = this.#port.context;
+    // The gateway requests the rest itself.
+    if (query === undefined || bounds.portPageBytes.isReachedBy(this.#sentBytes)) return undefined;
+    const bytesMax = bounds.portPageBytes.max - this.#sentBytes;
     const { counts, isBefore, ...page } = query;
     const revision = txn && isBefore ? revisionBefore(txn) : (txn?.revision ?? current);
     const timeoutMs = Math.max(1, this.deadlineMs - NOTICE_MS - clock.nowMs());

@@ -26,7 +26,7 @@ export class Queries {
 
   constructor(context: GroupContext) {
     this.#context = context;
-    this.#pastReads = new PastReads(context.replies);
+    this.#pastReads = new PastReads(context.replies, context.bounds);
     this.#reads = new Reads(context, this.#pastReads);
     this.#watches = new Watches(context);
   }

@@ -1,4 +1,5 @@
 import { assert, broken, present } from "../../../core/base/assert.ts";
+import type { Bounds } from "../../../core/base/bounds.ts";
 import { type Failure, failure } from "../../../core/base/errors.ts";
 import type { GroupId, Slot } from "../../../core/base/ids.ts";
 import { OVERLAY_BYTES_MAX, SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
@@ -27,6 +28,7 @@ import { StateHashes } from "./state-hashes.ts";
 export interface StateSources {
   readonly storage: Pick<Storage, "state">;
   readonly crypto: Pick<Crypto, "crc32">;
+  readonly bounds?: Bounds;
   /** The source of values that were learned before startup. */
   readonly log: LogReader;
 }
@@ -359,7 +361,7 @@ export class State {
   }
 
   #load(learned: Slot): Loaded {
-    const { storage, crypto, log } = this.#sources;
+    const { storage, crypto, log, bounds } = this.#sources;
     const disk = storage.state(this.#group);
     const { recovered } = disk;
     const { watermark, stateHash, meta } = recovered;
@@ -370,7 +372,7 @@ export class State {
       disk,
       machine,
       overlay,
-      events: new EventHistory(overlay, machine),
+      events: new EventHistory(overlay, machine, bounds),
       backlog: new Backlog(log, watermark, learned),
       flusher: new Flusher(overlay),
       marks: new FlushMarks(crypto, recovered),

@@ -1,4 +1,4 @@
-import { BATCH_KEYS_MAX } from "../../../client/past/restore.ts";
+import { BOUNDS } from "../../../core/base/bounds.ts";
 import { hasContents } from "../objects/names.ts";
 import type { Candidate, Owned } from "./candidate.ts";
 
@@ -71,8 +71,8 @@ export function roundsOf(all: readonly Candidate[]): readonly (readonly Candidat
 
 /** Packs owners with their dependents, splitting them only if they exceed one transaction. */
 function inTransactions(families: readonly (readonly Candidate[])[]): readonly (readonly Candidate[])[] {
-  const pieces = families.flatMap((family) => packed(family, () => 1, BATCH_KEYS_MAX));
-  return packed(pieces, ({ length }) => length, BATCH_KEYS_MAX).map((round) => round.flat());
+  const pieces = families.flatMap((family) => packed(family, () => 1, BOUNDS.restoreBatchKeys.max));
+  return packed(pieces, ({ length }) => length, BOUNDS.restoreBatchKeys.max).map((round) => round.flat());
 }
 
 /** Kubernetes immediately recreates a namespace's default account, and deletes tokens whose account is missing. */

@@ -1,5 +1,6 @@
 import { deepStrictEqual } from "node:assert/strict";
 import t from "tap";
+import { Bound } from "../../../../src/core/base/bounds.ts";
 import { EventHistory } from "../../../../src/core/kv/history/event-history.ts";
 import { cutEvents } from "../../../../src/core/kv/history/event-rows.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
@@ -41,7 +42,7 @@ t.test("a revision of many changes is gone through twice, and not once for each 
   for (let part = 0; part < keys.length; part += 100)
     recorded.apply([putAll(Object.fromEntries(keys.slice(part, part + 100).map((key) => [key, "x"])))]);
   recorded.apply([delRange("", undefined, { kind: "exactly", keys: 1000 })]);
-  const budget = new WorkBudget(Number.POSITIVE_INFINITY);
+  const budget = new WorkBudget(new Bound(Number.POSITIVE_INFINITY));
   for (const key of keys) {
     const deleted = recorded.events.at(text(key), 11, budget);
     const before = recorded.events.at(text(key), deleted.previousRevision, budget);
@@ -57,7 +58,7 @@ t.test("keys that alternate between many wide revisions cost little each", async
     recorded.apply([
       putAll(Object.fromEntries(keys.flatMap((key, index) => (index % 10 === part ? [[key, "x"]] : [])))),
     ]);
-  const budget = new WorkBudget(Number.POSITIVE_INFINITY);
+  const budget = new WorkBudget(new Bound(Number.POSITIVE_INFINITY));
   for (const [index, key] of [...keys.entries()].reverse())
     recorded.events.at(text(key), 1 + (index % 10), budget);
   t.ok(budget.spent < 4 * keys.length, `${budget.spent}`);
@@ -76,7 +77,7 @@ t.test("revisions that exceed the cache do not push each other out at each key",
     compacted: 0,
     authors: { named: () => undefined },
   });
-  const budget = new WorkBudget(10 * keys.length);
+  const budget = new WorkBudget(new Bound(10 * keys.length));
   const isFound = (key: Uint8Array): boolean =>
     [1, 2].every((revision) => events.at(key, revision, budget).key === key);
   t.ok(

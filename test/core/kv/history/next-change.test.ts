@@ -1,5 +1,6 @@
 import { deepStrictEqual } from "node:assert/strict";
 import t from "tap";
+import { Bound } from "../../../../src/core/base/bounds.ts";
 import { replacesRecord } from "../../../../src/core/kv/history/change-record.ts";
 import { NextChange, type Standing } from "../../../../src/core/kv/history/next-change.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
@@ -25,7 +26,7 @@ t.test("a key's next change is found however often its search is interrupted by 
         const search = new NextChange(events, key, revision);
         let found: Standing | undefined;
         for (let run = 0; found === undefined; run++) {
-          found = search.run(new WorkBudget(1));
+          found = search.run(new WorkBudget(new Bound(1)));
           const next = later.shift();
           if (next !== undefined) recorded.apply(next.operations);
           if (run > 1000) throw new Error("it never ends");
@@ -46,7 +47,7 @@ t.test("the past of a key is found without a walk over all of it", async (t) => 
   for (let slot = 1; slot <= 1000; slot++)
     recorded.apply([put(slot === 200 || slot === 900 ? "cold" : "hot", "x")]);
   const next = (key: string, revision: number) => {
-    const budget = new WorkBudget(Number.POSITIVE_INFINITY);
+    const budget = new WorkBudget(new Bound(Number.POSITIVE_INFINITY));
     const found = new NextChange(recorded.events, text(key), revision).run(budget)?.replacedBy;
     return { found: typeof found === "object" ? found.revision : found, spent: budget.spent };
   };
@@ -61,7 +62,7 @@ t.test("a key that has changed only once since needs no forward search", async (
   const recorded = new Recorded();
   for (const key of ["a", "b", "a"]) recorded.apply([put(key, "x")]);
   const events = t.capture(recorded.events, "rows", recorded.events.rows);
-  t.match(new NextChange(recorded.events, text("a"), 1).run(new WorkBudget(100)), {
+  t.match(new NextChange(recorded.events, text("a"), 1).run(new WorkBudget(new Bound(100))), {
     last: 1,
     replacedBy: { revision: 3 },
   });
@@ -78,7 +79,7 @@ t.test("the forward search pauses inside a revision of many changes, and goes on
   const spent: number[] = [];
   let found: Standing | undefined;
   while (found === undefined) {
-    const budget = new WorkBudget(100);
+    const budget = new WorkBudget(new Bound(100));
     found = search.run(budget);
     spent.push(budget.spent);
   }

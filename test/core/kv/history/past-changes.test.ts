@@ -1,5 +1,6 @@
 import { deepStrictEqual } from "node:assert/strict";
 import t from "tap";
+import { Bound } from "../../../../src/core/base/bounds.ts";
 import { PastChanges } from "../../../../src/core/kv/history/past-changes.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
 import { fc } from "../../../framework/fast-check.ts";
@@ -21,7 +22,7 @@ t.test("a key's changes come newest first, each once, however little is done in 
         const changes = new PastChanges(events, text("b"), upTo);
         const found: number[] = [];
         const take = ({ revision }: { readonly revision: number }): boolean => found.push(revision) < most;
-        for (let iteration = 0; !changes.run(new WorkBudget(1), take); iteration++) {
+        for (let iteration = 0; !changes.run(new WorkBudget(new Bound(1)), take); iteration++) {
           recorded.apply(slots[iteration % slots.length]?.operations ?? []);
           if (iteration > 1000) throw new Error("it never ends");
         }

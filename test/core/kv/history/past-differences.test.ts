@@ -1,5 +1,6 @@
 import { deepStrictEqual } from "node:assert/strict";
 import t from "tap";
+import { Bound } from "../../../../src/core/base/bounds.ts";
 import {
   type DifferencesQuery,
   haveSameValue,
@@ -23,7 +24,7 @@ function allPages(
 ): readonly KeyDifference[] {
   const search = new PastDifferences(recorded, query);
   for (let iteration = 0; iteration < 10_000; iteration++) {
-    const page = search.run(new WorkBudget(1));
+    const page = search.run(new WorkBudget(new Bound(1)));
     between();
     if (page === undefined) continue;
     if (page.kind === "forgotten") throw new Error(`forgotten until ${page.since}`);
@@ -84,7 +85,7 @@ t.test("an unchanged key costs no more than a look at its row", async (t) => {
     putAll(Object.fromEntries(Array.from({ length: 500 }, (_, index) => [`k${index}`, "old"]))),
   ]);
   recorded.apply([put("k7", "new"), put("k8", "old")]);
-  const budget = new WorkBudget(10_000);
+  const budget = new WorkBudget(new Bound(10_000));
   const page = new PastDifferences(recorded, { ...ALL, since: 1, revision: 3 }).run(budget);
   t.strictSame(page?.kind === "page" && page.differences.map(({ last }) => keyText(last.key)), ["k7"]);
   t.ok(budget.spent < 2_000, `${budget.spent} units of work`);

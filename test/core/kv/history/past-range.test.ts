@@ -1,5 +1,6 @@
 import { deepStrictEqual, equal } from "node:assert/strict";
 import t from "tap";
+import { Bound } from "../../../../src/core/base/bounds.ts";
 import { PastRange } from "../../../../src/core/kv/history/past-range.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
 import { keyText } from "../../../../src/core/kv/key-text.ts";
@@ -17,7 +18,7 @@ function incrementally<Found>(
   between: () => void,
 ): Found {
   for (let iteration = 0; iteration < 10_000; iteration++) {
-    const found = search.run(new WorkBudget(1));
+    const found = search.run(new WorkBudget(new Bound(1)));
     if (found !== undefined) return found;
     between();
   }
@@ -78,7 +79,9 @@ t.test("a page ends where it is full, and says whether anything follows that was
   recorded.apply([putAll({ a: "1", b: "22", c: "3" })]);
   recorded.apply([del("b"), del("c"), put("bb", "later"), put("d", "later")]);
   const page = (revision: number, limits: { readonly limit?: number; readonly bytesMax?: number }) => {
-    const found = new PastRange(recorded, { ...ALL, ...limits, revision }).run(new WorkBudget(1000));
+    const found = new PastRange(recorded, { ...ALL, ...limits, revision }).run(
+      new WorkBudget(new Bound(1000)),
+    );
     if (found?.kind !== "page") return found?.kind;
     return found.items.map(({ key }) => keyText(key)).join(" ") + (found.more ? " ..." : "");
   };
@@ -104,7 +107,7 @@ t.test(
     let most = 0;
     let found: ReturnType<PastRange["run"]>;
     while (found === undefined) {
-      const budget = new WorkBudget(1000);
+      const budget = new WorkBudget(new Bound(1000));
       found = search.run(budget);
       total += budget.spent;
       most = Math.max(most, budget.spent);

@@ -1,4 +1,5 @@
 import t from "tap";
+import { Bound } from "../../../../src/core/base/bounds.ts";
 import { PastRecord } from "../../../../src/core/kv/history/past-record.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
 import { del, put, text } from "../../../framework/fixtures/test-state.ts";
@@ -25,7 +26,7 @@ function past(): Recorded {
 t.test("a record is as it was after any revision that is kept", async (t) => {
   const recorded = past();
   const at = (key: string, revision: number): string => {
-    const found = new PastRecord(recorded, text(key), revision).run(new WorkBudget(1000));
+    const found = new PastRecord(recorded, text(key), revision).run(new WorkBudget(new Bound(1000)));
     if (found?.kind !== "known") return `since ${found?.since}`;
     return found.record === undefined ? "absent" : Buffer.from(found.record.value).toString();
   };

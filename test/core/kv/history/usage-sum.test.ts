@@ -1,4 +1,5 @@
 import t from "tap";
+import { Bound } from "../../../../src/core/base/bounds.ts";
 import { EMPTY_BYTES } from "../../../../src/core/base/bytes.ts";
 import type { UsageCursor, UsageStep } from "../../../../src/core/kv/history/usage.ts";
 import { UsageSum } from "../../../../src/core/kv/history/usage-sum.ts";
@@ -30,7 +31,7 @@ t.test("a revision of many changes is summed in short iterations, from any curso
     let step: UsageStep | undefined;
     let longest = 0;
     while (step === undefined) {
-      const budget = new WorkBudget(50);
+      const budget = new WorkBudget(new Bound(50));
       step = sum.run(budget);
       longest = Math.max(longest, budget.spent);
     }

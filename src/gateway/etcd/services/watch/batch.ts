@@ -1,3 +1,4 @@
+import type { Bounds } from "../../../../core/base/bounds.ts";
 import { failure, KvdError } from "../../../../core/base/errors.ts";
 import type { Timers } from "../../../../core/base/seams.ts";
 import { pause } from "../../../../core/calls/pause.ts";
@@ -6,10 +7,8 @@ import type { EtcdCall } from "../service.ts";
 import { type Cursor, changeBytes, LAG_MS } from "./cursor.ts";
 import type { Feed } from "./feed.ts";
 
-/** A batch ends with the revision that exceeds this size. Many clients limit messages to 4 MiB. */
-const BATCH_BYTES = 2 ** 20;
-/** Catch-up stops adding batches at this size. etcd stops after 1,000 revisions, regardless of size. */
-const [CATCH_UP_BYTES, CATCH_UP_CHANGES] = [16 * 2 ** 20, 500];
+/** Catch-up stops adding batches at this size. */
+const CATCH_UP_BYTES = 16 * 2 ** 20;
 
 /** Complete revisions that bring the cursor up to, but not including, `next`. */
 export interface WatchBatch {
@@ -18,13 +17,18 @@ export interface WatchBatch {
 }
 
 /** The next changes of a due cursor, up to revision `upTo`. Undefined if the feed no longer has them. */
-export function recentBatch(cursor: Cursor, { recent }: Feed, upTo: number): WatchBatch | undefined {
+export function recentBatch(
+  cursor: Cursor,
+  { recent }: Feed,
+  upTo: number,
+  { etcdBatchBytes }: Bounds,
+): WatchBatch | undefined {
   if (cursor.next < recent.oldest) return undefined;
   const last = Math.min(upTo, cursor.last);
   const changes: EtcdChange[] = [];
   let bytes = 0;
   for (const change of recent.between(cursor.interval, cursor.next, last)) {
-    if (bytes >= BATCH_BYTES && change.revision !== changes.at(-1)?.revision)
+    if (etcdBatchBytes.isReachedBy(bytes) && change.revision !== changes.at(-1)?.revision)
       return { changes, next: change.revision };
     changes.push(change);
     bytes += changeBytes(change, cursor.scope.previous);
@@ -78,7 +82,8 @@ export async function catchUpBatch(
       bytes += changeBytes(change, scope.previous);
     }
     from = batch.next;
-    const isFull = bytes >= CATCH_UP_BYTES || changes.length >= CATCH_UP_CHANGES;
+    const isFull =
+      bytes >= CATCH_UP_BYTES || source.call.port.bounds.etcdCatchUpChanges.isReachedBy(changes.length);
     if (isFull || batch.changes.length === 0 || from > upTo) return { changes, next: from };
   }
 }

@@ -43,7 +43,7 @@ export class Feed {
     this.#listener = listener;
     this.scope = scope;
     this.revision = revision;
-    this.recent = new RecentChanges(revision + 1);
+    this.recent = new RecentChanges(revision + 1, api.port.bounds);
   }
 
   /** Adds a cursor. `scope` covers both the feed's scope and the cursor's. The first cursor starts the feed. */
@@ -51,7 +51,7 @@ export class Feed {
     if (!isSameScope(scope, this.scope)) {
       this.scope = scope;
       this.#skip = 0;
-      this.recent = new RecentChanges(this.revision + 1);
+      this.recent = new RecentChanges(this.revision + 1, this.#api.port.bounds);
       this.#poll.abort();
     }
     this.cursors.add(cursor);

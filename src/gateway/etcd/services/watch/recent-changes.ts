@@ -1,11 +1,10 @@
 import { assert } from "../../../../core/base/assert.ts";
+import { BOUNDS, type Bound } from "../../../../core/base/bounds.ts";
 import { ownedBytes } from "../../../../core/base/bytes.ts";
 import type { TextInterval } from "../../../../core/kv/interval-index.ts";
 import type { EtcdChange } from "../../../../core/wire/clients/etcd-page.ts";
 import { changeBytes } from "./cursor.ts";
 
-/** Holds several maximum-size pages, so an up-to-date watcher never has to query the node. */
-const RECENT_BYTES_MAX = 8 * 2 ** 20;
 /** The approximate memory overhead of a change. */
 const ENTRY_BYTES = 512;
 
@@ -17,11 +16,13 @@ interface KeptChange {
 /** A feed's most recent changes, in order, with bounded memory use. */
 export class RecentChanges {
   readonly #entries: KeptChange[] = [];
+  readonly #bytesMax: Bound;
   #bytes = 0;
   /** All changes from this revision onward are retained. */
   oldest: number;
 
-  constructor(oldest: number) {
+  constructor(oldest: number, { etcdRecentBytes } = BOUNDS) {
+    this.#bytesMax = etcdRecentBytes;
     this.oldest = oldest;
   }
 
@@ -32,7 +33,7 @@ export class RecentChanges {
     const [event, previous] = [ownedBytes(change.event), ownedBytes(change.previous)];
     this.#entries.push({ key, change: { ...change, key: ownedBytes(change.key), event, previous } });
     this.#bytes += ENTRY_BYTES + changeBytes(change, true);
-    if (this.#bytes > RECENT_BYTES_MAX) this.#dropOlderHalf();
+    if (this.#bytesMax.isExceededBy(this.#bytes)) this.#dropOlderHalf();
   }
 
   /** The changes within the interval, from revision `from` up to and including `upTo`. */
@@ -57,7 +58,7 @@ export class RecentChanges {
   #dropOlderHalf(): void {
     let count = 0;
     for (const { change } of this.#entries) {
-      if (this.#bytes <= RECENT_BYTES_MAX / 2) break;
+      if (this.#bytes <= this.#bytesMax.max / 2) break;
       this.#bytes -= ENTRY_BYTES + changeBytes(change, true);
       this.oldest = change.revision + 1;
       count++;

@@ -15,8 +15,6 @@ import type { CheckedRequest, Creation } from "./requests.ts";
 
 /** The watch ID for stream-wide responses. */
 const NO_WATCH = -1n;
-/** Maximum fragment size, exceeded only by a single larger event. */
-const FRAGMENT_BYTES_MAX = 1.5 * 2 ** 20;
 
 export interface WatchLimits {
   readonly streamWatchesMax: number;
@@ -215,7 +213,7 @@ export class WatchStream {
     };
     const read = this.#feeds.catchUps.has(cursor) ? catchUpBatch : pastBatch;
     const batch =
-      recentBatch(cursor, this.#feeds.of(cursor), upTo) ??
+      recentBatch(cursor, this.#feeds.of(cursor), upTo, this.#api.port.bounds) ??
       (await read(cursor, upTo, source).catch(asKvdError));
     if (this.#call.signal.aborted) return;
     if (batch instanceof KvdError) {
@@ -237,11 +235,12 @@ export class WatchStream {
     if (last === undefined) return;
     watch.isQuiet = false;
     const header = this.#header(last.revision);
+    const { etcdFragmentBytes } = this.#api.port.bounds;
     let events: (Sparse<Event> & Encoded)[] = [];
     let bytes = 0;
     for (const change of changes) {
       bytes += changeBytes(change, previous);
-      if (watch.fragment && bytes > FRAGMENT_BYTES_MAX && events.length > 0) {
+      if (watch.fragment && etcdFragmentBytes.isExceededBy(bytes) && events.length > 0) {
         yield { header, watchId, events, fragment: true };
         events = [];
         bytes = changeBytes(change, previous);

@@ -1,11 +1,6 @@
 import { unreachable } from "../../../../core/base/assert.ts";
+import type { Bounds } from "../../../../core/base/bounds.ts";
 import { compacted, type Failure, failure } from "../../../../core/base/errors.ts";
-import {
-  EVENTS_PAGE_BYTES_MAX,
-  EVENTS_PAGE_MAX,
-  RANGE_PAGE_BYTES_MAX,
-  RANGE_PAGE_KEYS_MAX,
-} from "../../../../core/base/limits.ts";
 import { badRequest } from "../../../../core/kv/arguments/invalid-reasons.ts";
 import type { EventReader } from "../../../../core/kv/history/change-record.ts";
 import { PastChanges } from "../../../../core/kv/history/past-changes.ts";
@@ -25,11 +20,8 @@ import type { AppliedState } from "../../../../core/kv/state.ts";
 import { etcdPage } from "../../../../core/wire/clients/etcd-page.ts";
 import type { EventItem, ReplyBody } from "../../../../core/wire/reply-messages.ts";
 import type { Consistency, Routing } from "../../../../core/wire/request-messages.ts";
-import { eventBytes, eventItem } from "../watches/watch-page.ts";
+import { eventBytes, eventItem, isPageFull } from "../watches/watch-page.ts";
 import type { ReadRequest } from "./waiting-reads.ts";
-
-/** One request counts about this many keys, in well under a second. The client sends further requests for the rest. */
-const COUNT_WORK_MAX = 50_000;
 
 /** If the caller specified no revision, a later one can replace the compacted one. The client retries automatically. */
 const OVERTAKEN = failure("behind", "not_applied", "the history was compacted during the read; try again");
@@ -43,6 +35,7 @@ export interface PastAnswer {
 /** The rows used to serve historical reads. */
 export interface PastAnswerSource extends PastSource<AppliedState> {
   readonly machine: Pick<Machine, "floor" | "expiries" | "ownedShards">;
+  readonly bounds: Bounds;
 }
 
 type GetRequest = Extract<ReadRequest, { kind: "get" }> & { readonly revision: number };
@@ -72,7 +65,7 @@ export function pastAnswer(request: PastRequest, source: PastAnswerSource): Past
         return differencesAnswer(request, request.since, source);
       return isCount(request) ? countAnswer(request, source) : rangeAnswer(request, source);
     case "history":
-      return historyAnswer(request, source.events);
+      return historyAnswer(request, source);
     default:
       return unreachable(request);
   }
@@ -93,13 +86,12 @@ function recordAnswer({ key, revision, consistency }: GetRequest, source: PastAn
 }
 
 function rangeAnswer(request: RangeRequest, source: PastAnswerSource): PastAnswer {
-  const limit = Math.min(request.limit, RANGE_PAGE_KEYS_MAX);
-  const bytesMax = Math.min(request.bytesMax, RANGE_PAGE_BYTES_MAX);
   const { revision, consistency } = request;
   const state = request.keysOnly ? withoutValues(source.state, source.machine.expiries) : source.state;
   const search = new PastRange(
     { state, events: source.events },
-    { ...request, ...inScope(request), limit, bytesMax },
+    { ...request, ...inScope(request) },
+    source.bounds,
   );
   return {
     run: (budget) => {
@@ -152,12 +144,10 @@ function inScope({ scope }: Routing): { readonly includes?: (key: Uint8Array) =>
 }
 
 function differencesAnswer(request: RangeRequest, since: number, source: PastAnswerSource): PastAnswer {
-  const limit = Math.min(request.limit, EVENTS_PAGE_MAX);
-  const bytesMax = Math.min(request.bytesMax, EVENTS_PAGE_BYTES_MAX);
   const { revision, consistency, scope } = request;
   const { events } = source;
   const within = scope && { includes: (key: Uint8Array) => isInScope(key, scope) };
-  const search = new PastDifferences(source, { ...request, ...within, since, limit, bytesMax });
+  const search = new PastDifferences(source, { ...request, ...within, since }, source.bounds);
   return {
     run: (budget) => {
       const refused =
@@ -180,7 +170,7 @@ function isCount(request: RangeRequest | CountRequest): request is CountRequest 
 }
 
 function countOf(source: PastAnswerSource, asked: Omit<CountQuery, "workMax">): PastCount | RecentCount {
-  const query = { ...asked, workMax: COUNT_WORK_MAX };
+  const query = { ...asked, workMax: source.bounds.countWork };
   const hasShards = query.includes !== undefined || source.machine.ownedShards.encoded !== undefined;
   return hasShards ? new PastCount(source, query) : new RecentCount(source, query);
 }
@@ -209,7 +199,7 @@ function usageAnswer(
   source: PastAnswerSource,
 ): PastAnswer {
   const owned = scope && { includes: (key: Uint8Array) => isInScope(key, scope) };
-  const sum = new UsageSum(source, { start, end, ...owned, ...folding }, cursor);
+  const sum = new UsageSum(source, { start, end, ...owned, ...folding }, cursor, source.bounds);
   return {
     run: (budget) => {
       const usage = sum.run(budget);
@@ -219,10 +209,10 @@ function usageAnswer(
 }
 
 /** A page of a key's history, newest first. */
-function historyAnswer(request: HistoryRequest, events: EventReader): PastAnswer {
+function historyAnswer(request: HistoryRequest, { events, bounds }: PastAnswerSource): PastAnswer {
   const upTo = request.before === 0 ? events.revision : request.before - 1;
   const search = new PastChanges(events, request.key, upTo);
-  const page = new HistoryPage(request);
+  const page = new HistoryPage(request, bounds);
   return {
     run: (budget) => {
       if (upTo < events.compacted) return failed(compacted(upTo, events.compacted + 1));
@@ -236,22 +226,21 @@ function historyAnswer(request: HistoryRequest, events: EventReader): PastAnswer
 }
 
 class HistoryPage {
-  readonly #limit: number;
-  readonly #bytesMax: number;
+  readonly #request: HistoryRequest;
+  readonly #bounds: Bounds;
   readonly #events: EventItem[] = [];
   #bytes = 0;
   #more = false;
 
-  constructor({ limit, bytesMax }: HistoryRequest) {
-    this.#limit = Math.min(limit, EVENTS_PAGE_MAX);
-    this.#bytesMax = Math.min(bytesMax, EVENTS_PAGE_BYTES_MAX);
+  constructor(request: HistoryRequest, bounds: Bounds) {
+    this.#request = request;
+    this.#bounds = bounds;
   }
 
   /** Adds the next change, or returns false if the page is full. The first change always fits. */
   offer(event: EventItem): boolean {
     this.#bytes += eventBytes(event.key, event.record);
-    const isFull = this.#events.length >= this.#limit || this.#bytes > this.#bytesMax;
-    this.#more = isFull && this.#events.length > 0;
+    this.#more = isPageFull(this.#request, this.#bounds, this.#events.length, this.#bytes);
     if (!this.#more) this.#events.push(event);
     return !this.#more;
   }

@@ -1,3 +1,4 @@
+import { BOUNDS, type Bounds } from "../../../../core/base/bounds.ts";
 import { type Failure, failure } from "../../../../core/base/errors.ts";
 import { WorkBudget } from "../../../../core/kv/history/work-budget.ts";
 import type { LinkId } from "../../../../core/transport/service.ts";
@@ -6,14 +7,8 @@ import type { Origin, Replies } from "../../replies.ts";
 import type { PastAnswer } from "./past-answer.ts";
 import type { ReadRequest } from "./waiting-reads.ts";
 
-/** The number of changes that all reads combined may scan per iteration, which takes a few ms. */
-export const WORK_PER_ITERATION = 4_000;
-/** The limit per read, so that other reads are not starved. */
-const WORK_PER_READ = 1_000;
 /** The cost of a read that completes immediately. */
 const READ_COST = 8;
-/** At most this many reads run round-robin, each filling a page. The others wait until one of them ends. */
-const UNDER_WAY_MAX = 16;
 /** Further reads fail with `overloaded`. */
 export const PAST_READS_MAX = 4_096;
 
@@ -29,10 +24,12 @@ export interface PastRead {
 /** Historical reads in progress. Each advances a little in every iteration. */
 export class PastReads {
   readonly #replies: Pick<Replies, "answer" | "refuse">;
-  /** The first UNDER_WAY_MAX reads are active, in the order in which they will run. */
+  readonly #bounds: Bounds;
+  /** The first `readsUnderWay` reads are active, in the order in which they will run. */
   #reads: PastRead[] = [];
 
-  constructor(replies: Pick<Replies, "answer" | "refuse">) {
+  constructor(replies: Pick<Replies, "answer" | "refuse">, bounds = BOUNDS) {
+    this.#bounds = bounds;
     this.#replies = replies;
   }
 
@@ -50,15 +47,18 @@ export class PastReads {
   /** Call at the end of an iteration. Returns whether work remains. */
   run(): boolean {
     if (this.#reads.length === 0) return false;
-    const iteration = new WorkBudget(WORK_PER_ITERATION);
+    const { readWorkPerIteration, workPerRead, readsUnderWay } = this.#bounds;
+    const iteration = new WorkBudget(readWorkPerIteration);
     while (!iteration.isSpent) {
       const read = this.#reads.shift();
       if (read === undefined) return false;
-      const budget = new WorkBudget(WORK_PER_READ);
+      const budget = new WorkBudget(workPerRead);
       const body = read.past.run(budget);
       iteration.spend(READ_COST + budget.spent);
-      if (body === undefined) this.#reads.splice(UNDER_WAY_MAX - 1, 0, read);
-      else this.#replies.answer(read.origin, body, read.freshness);
+      if (body !== undefined) this.#replies.answer(read.origin, body, read.freshness);
+      else if (readsUnderWay.isReachedBy(this.#reads.length))
+        this.#reads.splice(readsUnderWay.max - 1, 0, read);
+      else this.#reads.push(read);
     }
     return this.#reads.length > 0;
   }

@@ -1,6 +1,7 @@
+import type { Bounds } from "../../../../core/base/bounds.ts";
 import { compareBytes, EMPTY_BYTES } from "../../../../core/base/bytes.ts";
 import type { Failure } from "../../../../core/base/errors.ts";
-import { LEASES_PAGE_MAX, RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../../../core/base/limits.ts";
+import { LEASES_PAGE_MAX } from "../../../../core/base/limits.ts";
 import { encodeShape } from "../../../../core/base/shape.ts";
 import { formatOfVerifier } from "../../../../core/base/verifier.ts";
 import { keyTagOf, passwordTagOf } from "../../../../core/kv/access/certified.ts";
@@ -38,6 +39,7 @@ export interface ReadSource {
     Pick<Machine, "floor" | "compacted" | "principals" | "audit" | "sideLog">;
   /** Cluster time. Read only for items that expire. */
   readonly time: { readonly timeMs: number };
+  readonly bounds: Bounds;
 }
 
 export type PresentRequest = Exclude<ReadRequest, { kind: "history" }>;
@@ -95,7 +97,7 @@ export function readAnswer(request: PresentRequest, source: ReadSource): ReplyBo
     case "map":
       return { kind: "shards", content: mapContent(request, source.machine.ownedShards.map) };
     case "copy-page": {
-      const page = new PageMaker({ reader: source.state, machine: source.machine }).make(
+      const page = new PageMaker({ reader: source.state, machine: source.machine }, source.bounds).make(
         request.epoch,
         request.cursor,
       );
@@ -113,10 +115,8 @@ function recordAnswer(key: Uint8Array, source: ReadSource): ReplyBody {
 }
 
 function rangeAnswer(request: Extract<ReadRequest, { kind: "range" }>, source: ReadSource): ReplyBody {
-  const limit = Math.min(request.limit, RANGE_PAGE_KEYS_MAX);
-  const bytesMax = Math.min(request.bytesMax, RANGE_PAGE_BYTES_MAX);
   const state = request.keysOnly ? withoutValues(source.state, source.machine.expiries) : source.state;
-  const { items, more, nextKey } = readRange(state, { ...request, limit, bytesMax });
+  const { items, more, nextKey } = readRange(state, request, source.bounds);
   const timed =
     source.machine.expiries.size === 0
       ? items
@@ -175,13 +175,13 @@ function leasesAnswer(request: LeasesRead, source: ReadSource): ReplyBody {
   const { rights } = request;
   const ownerWanted = rights && leaseOwner(rights, request.limit > 1);
   const { expiries, timeMs } = source.machine;
-  const limit = Math.min(request.limit, LEASES_PAGE_MAX);
   let keysLeft = Math.min(request.keysMax, LEASES_PAGE_MAX);
   const leases: LeaseItem[] = [];
   for (const { id, lease } of expiries.leasesFrom(request.from, timeMs)) {
     const { ttlMs, owner } = lease;
     if (ownerWanted !== undefined && owner !== ownerWanted) continue;
-    if (leases.length === limit) return { kind: "leases", leases, more: true };
+    if (leases.length === request.limit || source.bounds.pageLeases.isReachedBy(leases.length))
+      return { kind: "leases", leases, more: true };
     const held = keysLeft === 0 ? [] : expiries.keysOf(id, keysLeft);
     keysLeft -= held.length;
     // Other principals may have attached keys to the lease that this one may not see.

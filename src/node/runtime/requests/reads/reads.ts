@@ -219,14 +219,14 @@ export class Reads {
 
   /** Serves the read from the current state. */
   #tell(read: WaitingRead, freshness: Freshness): void {
-    const { state, time, replies } = this.#context;
+    const { state, time, replies, bounds } = this.#context;
     const { origin, request } = read;
     const { reader, machine } = state;
     const refusal = readRefusal(machine.ownedShards, request);
     if (refusal !== undefined) return replies.refuse(origin, refusal);
     if (request.atMs !== undefined) return this.#tellAt(request.atMs, read, freshness);
     if (isPast(request)) return this.#search(request, read, freshness);
-    const source = { state: reader, revision: machine.revision, machine, time };
+    const source = { state: reader, revision: machine.revision, machine, time, bounds };
     replies.answer(origin, readAnswer(request, source), freshness);
   }
 
@@ -249,6 +249,7 @@ export class Reads {
     const past = pastAnswer(asked, {
       state: reader,
       machine,
+      bounds: this.#context.bounds,
       events: changesSinceArrival(machine.ownedShards, asked, events),
     });
     this.#pastReads.add({ ...read, freshness, past });

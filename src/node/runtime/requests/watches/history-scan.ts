@@ -5,24 +5,22 @@ import { isInScope } from "../../../../core/kv/shards/shard.ts";
 import type { WatchRequest } from "../../../../core/wire/request-messages.ts";
 import type { GroupContext } from "../../group-context.ts";
 import { type LateWatch, missedChanges } from "./missed-events.ts";
-import { type RowSummaries, startsSummary } from "./row-summaries.ts";
+import type { RowSummaries } from "./row-summaries.ts";
 
 /** The cost of fetching the value before a change, in events. */
 const PREVIOUS_COST = 4;
-/** What following a single key's changes may cost before the history is scanned instead. */
-const LOOKUPS_COST_MAX = 250;
 
 type ScanEnd = "all-seen" | "full" | "paused";
 
 /** Offers a watch the changes that it has missed, until its page is full or the budget is spent. */
 export function scanHistory(
   watch: LateWatch,
-  { events, machine }: GroupContext["state"],
+  { state: { events, machine }, bounds }: Pick<GroupContext, "state" | "bounds">,
   summaries: RowSummaries,
   budget: WorkBudget,
 ): ScanEnd {
   const { page } = watch;
-  const lookups = new WorkBudget(LOOKUPS_COST_MAX);
+  const lookups = new WorkBudget(bounds.keyLookupWork);
   const changes = missedChanges(watch, events, machine.ownedShards, lookups);
   if (changes === undefined) watch.key = undefined;
   watch.isTouched = false;
@@ -30,7 +28,7 @@ export function scanHistory(
   do {
     if (!summaries.skipRows(watch, events, budget)) break;
     const rows = changes === undefined ? events.rows(page.revision, page.part) : [{ events: changes }];
-    end = offerRows(watch, rows, events, budget);
+    end = offerRows(watch, rows, { reader: events, summaries }, budget);
   } while (end === "paused" && !budget.isSpent);
   budget.spend(lookups.spent);
   if (end === "all-seen") page.passed(Math.min(events.revision, watch.until - 1));
@@ -41,7 +39,7 @@ export function scanHistory(
 function offerRows(
   { page, request, until }: LateWatch,
   rows: Iterable<ChangeRow>,
-  reader: EventReader,
+  { reader, summaries }: { readonly reader: EventReader; readonly summaries: RowSummaries },
   budget: WorkBudget,
 ): ScanEnd {
   const previousOf = (event: ChangeRecord): KeyRecord | undefined => {
@@ -54,7 +52,7 @@ function offerRows(
     if (within !== undefined && within.part > page.part) {
       page.part = within.part;
       // A watch that has just found changes probably wants the next rows too.
-      if (budget.isSpent || (startsSummary(within.part) && page.count === count)) return "paused";
+      if (budget.isSpent || (summaries.startsAt(within.part) && page.count === count)) return "paused";
     }
     for (const event of events) {
       if (event.revision >= until) return "all-seen";

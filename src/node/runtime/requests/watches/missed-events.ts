@@ -1,3 +1,4 @@
+import type { Bounds } from "../../../../core/base/bounds.ts";
 import type { ChangeRecord, EventReader } from "../../../../core/kv/history/change-record.ts";
 import type { WorkBudget } from "../../../../core/kv/history/work-budget.ts";
 import { IntervalIndex, type TextInterval } from "../../../../core/kv/interval-index.ts";
@@ -8,9 +9,6 @@ import type { WatchPage } from "./watch-page.ts";
 
 // A watch misses a round trip of events per poll. Thousands of watches scanning separately would never catch up.
 
-/** The limits per pass: watches served, and (approximately) events scanned. */
-const PASS_WATCHES_MAX = 1024;
-const PASS_EVENTS_MAX = 600;
 /** Looking up a key in a revision of this many rows costs more than scanning it with the help of its summaries. */
 const LOOKUP_ROWS_MAX = 100;
 
@@ -31,8 +29,8 @@ export interface LateWatch {
  * Advances the first watch, and those near it, to the first event in their intervals. One pass serves them all. Those that it
  * leaves behind have been served, and go to the end of the set. Returns the cost, in events.
  */
-export function skipUntouched(watches: Set<LateWatch>, reader: EventReader): number {
-  const untouched = nearFirst(watches, reader.compacted);
+export function skipUntouched(watches: Set<LateWatch>, reader: EventReader, bounds: Bounds): number {
+  const untouched = nearFirst(watches, reader.compacted, bounds);
   if (untouched.size < 2) return 0;
   const index = new IntervalIndex<LateWatch>();
   for (const watch of untouched) index.add(watch.interval, watch);
@@ -43,7 +41,7 @@ export function skipUntouched(watches: Set<LateWatch>, reader: EventReader): num
   let cost = 0;
   const first = Math.min(...Array.from(untouched, ({ page }) => page.revision));
   for (const { key, revision } of reader.events(first)) {
-    if (++cost > PASS_EVENTS_MAX || untouched.size === 0) {
+    if (bounds.sharedScanEvents.isExceededBy(++cost) || untouched.size === 0) {
       end = revision;
       break;
     }
@@ -64,19 +62,19 @@ export function skipUntouched(watches: Set<LateWatch>, reader: EventReader): num
     if (watch.page.revision === first) watch.isTouched = true;
     else if (watches.delete(watch)) watches.add(watch);
   }
-  return Math.min(cost, PASS_EVENTS_MAX);
+  return Math.min(cost, bounds.sharedScanEvents.max);
 }
 
-function nearFirst(watches: Iterable<LateWatch>, compacted: number): Set<LateWatch> {
+function nearFirst(watches: Iterable<LateWatch>, compacted: number, bounds: Bounds): Set<LateWatch> {
   const near = new Set<LateWatch>();
   let first: number | undefined;
   let count = 0;
   for (const watch of watches) {
-    if (++count > PASS_WATCHES_MAX) break;
+    if (bounds.sharedScanWatches.isExceededBy(++count)) break;
     if (watch.key !== undefined || watch.isTouched) continue;
     const { revision } = watch.page;
     first ??= revision;
-    if (revision > compacted && Math.abs(revision - first) < PASS_EVENTS_MAX / 2) near.add(watch);
+    if (revision > compacted && Math.abs(revision - first) < bounds.sharedScanEvents.max / 2) near.add(watch);
   }
   return near;
 }

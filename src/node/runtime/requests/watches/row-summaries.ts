@@ -4,6 +4,7 @@
 //
 // The summaries only save time. A missing one is computed from the history, and no position refers to one.
 
+import type { Bound, Bounds } from "../../../../core/base/bounds.ts";
 import type { EventReader } from "../../../../core/kv/history/change-record.ts";
 import type { WorkBudget } from "../../../../core/kv/history/work-budget.ts";
 import { keyText } from "../../../../core/kv/key-text.ts";
@@ -16,10 +17,6 @@ import {
 } from "../../../../core/kv/shards/shard.ts";
 import type { LateWatch } from "./missed-events.ts";
 
-/** These rows hold about 300 deletes of short keys. */
-const SUMMARY_ROWS = 8;
-/** Enough for ten of the largest revisions. A summary takes about 200 bytes, or 4 KB with the longest keys. */
-const SUMMARIES_MAX = 4096;
 /** The cost of consulting a summary, in events. */
 const LOOKUP_COST = 0.25;
 /** No scope contains this shard, which stands for the keys outside a sharded prefix. */
@@ -33,20 +30,25 @@ interface Summary {
   readonly shards: ShardSet;
 }
 
-/** Whether a summary begins at this row of a revision. Row 0 has none, because it may hold earlier revisions too. */
-export function startsSummary(part: number): boolean {
-  return part % SUMMARY_ROWS === 1;
-}
-
 /** Summaries of the rows of large revisions, shared by a group's watches. */
 export class RowSummaries {
   /** In insertion order. */
   readonly #summaries = new Map<string, Summary>();
+  readonly #bounds: Bounds;
+
+  constructor(bounds: Bounds) {
+    this.#bounds = bounds;
+  }
+
+  /** Whether a summary begins at this row of a revision. Row 0 has none, because it may hold earlier revisions too. */
+  startsAt(part: number): boolean {
+    return part % this.#bounds.summaryRows.max === 1;
+  }
 
   /** Moves a watch past the rows that have nothing new for it. Returns false if the budget ran out first. */
   skipRows(watch: LateWatch, reader: EventReader, budget: WorkBudget): boolean {
     const { page } = watch;
-    for (; startsSummary(page.part); page.part += SUMMARY_ROWS) {
+    for (; this.startsAt(page.part); page.part += this.#bounds.summaryRows.max) {
       if (budget.isSpent) return false;
       const wanted = wantedCount(this.#summaryAt(watch, reader, budget), watch);
       if (wanted === undefined || !page.skipKnown(wanted)) break;
@@ -60,16 +62,16 @@ export class RowSummaries {
     budget.spend(LOOKUP_COST);
     const known = this.#summaries.get(name);
     if (known !== undefined) return known;
-    const summary = summarize(watch, reader);
+    const summary = summarize(watch, reader, this.#bounds.summaryRows);
     budget.spend(summary.count);
     this.#summaries.set(name, summary);
     const [oldest = ""] = this.#summaries.keys();
-    if (this.#summaries.size > SUMMARIES_MAX) this.#summaries.delete(oldest);
+    if (this.#bounds.summaries.isExceededBy(this.#summaries.size)) this.#summaries.delete(oldest);
     return summary;
   }
 }
 
-function summarize({ page, request: { scope } }: LateWatch, reader: EventReader): Summary {
+function summarize({ page, request: { scope } }: LateWatch, reader: EventReader, rows: Bound): Summary {
   let [count, lowest, highest, shards] = [0, "", "", 0n];
   for (const { events, within } of reader.rows(page.revision, page.part)) {
     if (within?.revision !== page.revision) break;
@@ -79,7 +81,7 @@ function summarize({ page, request: { scope } }: LateWatch, reader: EventReader)
       if (text > highest) highest = text;
       if (scope) shards |= shardBit(hasPrefix(key, scope.prefix) ? shardOf(key, scope.prefix) : NO_SHARD);
     }
-    if (startsSummary(within.part + 1)) break;
+    if (rows.isReachedBy(within.part + 1 - page.part)) break;
   }
   return { count, lowest, highest, shards };
 }

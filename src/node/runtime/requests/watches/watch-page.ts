@@ -1,3 +1,4 @@
+import type { Bounds } from "../../../../core/base/bounds.ts";
 import type { ChangeRecord, EventReader } from "../../../../core/kv/history/change-record.ts";
 import type { KeyRecord } from "../../../../core/kv/key-record.ts";
 import type { AnswerOf, EventItem, ReplyBody } from "../../../../core/wire/reply-messages.ts";
@@ -6,9 +7,14 @@ import type { WatchRequest } from "../../../../core/wire/request-messages.ts";
 /** The approximate overhead of an event in a reply, excluding its key and values. */
 const EVENT_BYTES = 64;
 
-export interface PageBounds {
-  readonly events: number;
-  readonly bytes: number;
+/** The size that a request asks for. */
+type PageSize = Pick<WatchRequest, "limit" | "bytesMax">;
+
+/** Whether one more event would overfill a page that has `count` events. `bytes` includes that event. */
+export function isPageFull(size: PageSize, bounds: Bounds, count: number, bytes: number): boolean {
+  if (count === 0) return false;
+  if (bounds.pageEvents.isReachedBy(count) || bounds.pageEventBytes.isExceededBy(bytes)) return true;
+  return count >= size.limit || bytes > size.bytesMax;
 }
 
 /** The approximate size of an event in a reply. */
@@ -43,7 +49,8 @@ export function eventItem(
  * the last of its revision exactly if the next event, or else the page's end, has a higher revision.
  */
 export class WatchPage {
-  readonly #bounds: PageBounds;
+  readonly #size: PageSize;
+  readonly #bounds: Bounds;
   readonly #authorOf: EventReader["authorOf"];
   readonly #events: EventItem[] = [];
   /** Both counts include the parts already taken. */
@@ -59,13 +66,14 @@ export class WatchPage {
   part = 0;
 
   constructor(
-    { from, skip }: Pick<WatchRequest, "from" | "skip">,
-    bounds: PageBounds,
+    request: Pick<WatchRequest, "from" | "skip"> & PageSize,
+    bounds: Bounds,
     authorOf: EventReader["authorOf"],
   ) {
     this.#authorOf = authorOf;
-    this.#revision = from;
-    this.#skip = skip;
+    this.#revision = request.from;
+    this.#skip = request.skip;
+    this.#size = request;
     this.#bounds = bounds;
   }
 
@@ -100,8 +108,7 @@ export class WatchPage {
     if (this.skipKnown(1)) return true;
     const previous = previousOf?.(event);
     const bytes = eventBytes(event.key, event.record, previous);
-    const fits = this.#count < this.#bounds.events && this.#bytes + bytes <= this.#bounds.bytes;
-    this.#isFull = !fits && this.#count > 0;
+    this.#isFull = isPageFull(this.#size, this.#bounds, this.#count, this.#bytes + bytes);
     if (this.#isFull) return false;
     this.#events.push(eventItem(event, previous, this.#authorOf));
     this.#count++;

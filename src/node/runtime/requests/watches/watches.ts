@@ -1,12 +1,7 @@
 import { assert } from "../../../../core/base/assert.ts";
 import { compacted, type Failure, failure } from "../../../../core/base/errors.ts";
 import { NOBODY } from "../../../../core/base/ids.ts";
-import {
-  EVENTS_PAGE_BYTES_MAX,
-  EVENTS_PAGE_MAX,
-  SLOT_KEYS_MAX,
-  WATCH_WAIT_MS_MAX,
-} from "../../../../core/base/limits.ts";
+import { WATCH_WAIT_MS_MAX } from "../../../../core/base/limits.ts";
 import type { ChangeRecord, ChangeRow } from "../../../../core/kv/history/change-record.ts";
 import { WorkBudget } from "../../../../core/kv/history/work-budget.ts";
 import { IntervalIndex } from "../../../../core/kv/interval-index.ts";
@@ -25,10 +20,6 @@ import { WatchPage } from "./watch-page.ts";
 
 /** The maximum number of pending watches. Further ones fail with `overloaded`. Each uses about a kilobyte. */
 export const WATCHES_MAX = 65_536;
-/** The number of past events that all watches combined may scan per iteration, which takes a few ms. */
-export const EVENTS_PER_ITERATION_MAX = 1_000;
-/** The limit per watch, so that other watches are not starved. */
-const EVENTS_PER_WATCH_MAX = 500;
 /** Polls pause while the gateway has this many unread bytes. One large change can trigger thousands of them. */
 const UNREAD_BEFORE_POLL_BYTES_MAX = 4 * 2 ** 20;
 
@@ -68,7 +59,7 @@ export class Watches {
   #told: number;
   /** The row of the next revision at which notification resumes. */
   #toldPart = 0;
-  readonly #summaries = new RowSummaries();
+  readonly #summaries: RowSummaries;
   /** The compacted revision at the last `run`. */
   #compacted = 0;
   /** No watch times out before this. */
@@ -76,6 +67,7 @@ export class Watches {
 
   constructor(context: GroupContext) {
     this.#context = context;
+    this.#summaries = new RowSummaries(context.bounds);
     this.#told = context.state.events.revision;
   }
 
@@ -96,10 +88,7 @@ export class Watches {
     if (typeof until !== "number") return until;
     if (request.from <= events.compacted) return compacted(request.from, events.compacted + 1);
     const { start, end } = request;
-    const bounds = {
-      events: Math.min(request.limit, EVENTS_PAGE_MAX),
-      bytes: Math.min(request.bytesMax, EVENTS_PAGE_BYTES_MAX),
-    };
+    const { bounds } = this.#context;
     const deadlineMs = nowMs + Math.min(request.waitMs, WATCH_WAIT_MS_MAX);
     const interval = { start: keyText(start), end: end === undefined ? undefined : keyText(end) };
     // A request with the same id as a pending watch replaces it.
@@ -214,7 +203,7 @@ export class Watches {
     let inRevision = 0;
     for (const { events, within } of rows) {
       inRevision = within === undefined ? 0 : inRevision + events.length;
-      if (inRevision > SLOT_KEYS_MAX) {
+      if (this.#context.bounds.liveEvents.isExceededBy(inRevision)) {
         stop = within;
         break;
       }
@@ -267,19 +256,20 @@ export class Watches {
 
   /** Returns how many watches wait for the gateway. */
   #catchUp(nowMs: number): number {
-    const waiting = this.#serve(this.#crossing, EVENTS_PER_WATCH_MAX, nowMs);
-    const shared = this.#behind.size > 1 ? skipUntouched(this.#behind, this.#context.state.events) : 0;
-    return waiting + this.#serve(this.#behind, EVENTS_PER_ITERATION_MAX - shared, nowMs);
+    const { state, bounds } = this.#context;
+    const waiting = this.#serve(this.#crossing, new WorkBudget(bounds.workPerWatch), nowMs);
+    const budget = new WorkBudget(bounds.watchWorkPerIteration);
+    if (this.#behind.size > 1) budget.spend(skipUntouched(this.#behind, state.events, bounds));
+    return waiting + this.#serve(this.#behind, budget, nowMs);
   }
 
-  /** Advances the first watches of a queue, for about `costMax` events. Returns how many wait for the gateway. */
-  #serve(queue: ReadonlySet<Watch>, costMax: number, nowMs: number): number {
+  /** Advances the first watches of a queue, until the budget is spent. Returns how many wait for the gateway. */
+  #serve(queue: ReadonlySet<Watch>, budget: WorkBudget, nowMs: number): number {
     let waiting = 0;
-    let cost = 0;
     for (const watch of queue) {
-      if (cost >= costMax) break;
+      if (budget.isSpent) break;
       if (this.#awaitsGateway(watch)) waiting++;
-      else cost += this.#leadOn(watch, nowMs);
+      else budget.spend(this.#leadOn(watch, nowMs));
     }
     return waiting;
   }
@@ -293,7 +283,7 @@ export class Watches {
   /** Advances one watch through the old events. Returns the cost, in events. */
   #leadOn(watch: Watch, nowMs: number): number {
     const { page } = watch;
-    const { state, replies } = this.#context;
+    const { state, replies, bounds } = this.#context;
     if (page.revision <= state.events.compacted) {
       this.#answer(watch);
       return 1;
@@ -305,8 +295,8 @@ export class Watches {
       return 1;
     }
     const before = page.revision;
-    const budget = new WorkBudget(EVENTS_PER_WATCH_MAX);
-    const end = scanHistory(watch, state, this.#summaries, budget);
+    const budget = new WorkBudget(bounds.workPerWatch);
+    const end = scanHistory(watch, this.#context, this.#summaries, budget);
     const isDue = watch.deadlineMs <= nowMs && (end === "all-seen" || hasAdvanced(watch));
     if (end === "full" || page.hasWholeRevision || page.revision >= watch.until || isDue) this.#answer(watch);
     else if (end === "all-seen") this.#goLive(watch);

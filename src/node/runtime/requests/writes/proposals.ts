@@ -1,8 +1,9 @@
 import { assert } from "../../../../core/base/assert.ts";
+import { BOUNDS, type Bounds } from "../../../../core/base/bounds.ts";
 import { equalBytes } from "../../../../core/base/bytes.ts";
 import type { Failure } from "../../../../core/base/errors.ts";
 import type { Slot } from "../../../../core/base/ids.ts";
-import { BATCH_BYTES_MAX, BATCH_COMMANDS_MAX, SLOT_KEYS_MAX } from "../../../../core/base/limits.ts";
+import { SLOT_KEYS_MAX } from "../../../../core/base/limits.ts";
 import { SerialMap } from "../../../../core/base/serial-map.ts";
 import type { Batch, Operation } from "../../../../core/kv/command.ts";
 import { workInKeys } from "../../../../core/kv/command.ts";
@@ -10,8 +11,7 @@ import type { Value } from "../../../../core/paxos/value.ts";
 import type { Origin } from "../../replies.ts";
 import type { EncodedCommand } from "./encoded-command.ts";
 
-/** Limits on commands waiting to be proposed. Exceeding either one fails with `overloaded`. */
-export const QUEUED_COMMANDS_MAX = 16_384;
+/** The size of the commands waiting to be proposed. Further ones fail with `overloaded`. */
 export const QUEUED_BYTES_MAX = 64 * 1024 * 1024;
 
 /** An admitted command. Its bytes are replicated unchanged, and its decoded form is applied locally. */
@@ -47,9 +47,14 @@ export class Proposals {
   #head = 0;
   #queuedBytes = 0;
   #bySlot = new SerialMap<ProposedBatch>();
+  readonly #bounds: Bounds;
+
+  constructor(bounds = BOUNDS) {
+    this.#bounds = bounds;
+  }
 
   get isFull(): boolean {
-    return this.queued >= QUEUED_COMMANDS_MAX || this.#queuedBytes >= QUEUED_BYTES_MAX;
+    return this.#bounds.queuedCommands.isReachedBy(this.queued) || this.#queuedBytes >= QUEUED_BYTES_MAX;
   }
 
   /** The total size of the commands that are queued or waiting for their slot. */
@@ -91,14 +96,15 @@ export class Proposals {
 
   /** The next batch: as many commands as fit, and at least one unless the queue is empty. */
   takeBatch(): readonly Admitted[] {
+    const { batchCommands, batchBytes } = this.#bounds;
     let bytes = 0;
     let keys = 0;
     let end = this.#head;
-    while (end < this.#queue.length && end - this.#head < BATCH_COMMANDS_MAX) {
+    while (end < this.#queue.length && !batchCommands.isReachedBy(end - this.#head)) {
       const next = this.#queue[end] as Admitted;
       const nextBytes = next.bytes.length;
       const nextKeys = workInKeys(next.command.operation);
-      const isFull = bytes + nextBytes > BATCH_BYTES_MAX || keys + nextKeys > SLOT_KEYS_MAX;
+      const isFull = batchBytes.isExceededBy(bytes + nextBytes) || keys + nextKeys > SLOT_KEYS_MAX;
       if (end > this.#head && isFull) break;
       bytes += nextBytes;
       keys += nextKeys;

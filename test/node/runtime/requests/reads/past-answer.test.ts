@@ -1,5 +1,6 @@
 import t from "tap";
 import { present } from "../../../../../src/core/base/assert.ts";
+import { BOUNDS, Bound } from "../../../../../src/core/base/bounds.ts";
 import { ROOT_GROUP } from "../../../../../src/core/base/ids.ts";
 import { Expiries } from "../../../../../src/core/kv/expiries.ts";
 import { WorkBudget } from "../../../../../src/core/kv/history/work-budget.ts";
@@ -32,7 +33,7 @@ function past() {
   events.compacted = 3;
   const expiries = new Expiries({ leases: () => [], expiries: () => [] });
   const machine = { floor: 0, expiries, ownedShards: new OwnedShards(ROOT_GROUP, undefined) };
-  return { events, state: stateOf(events), machine };
+  return { bounds: BOUNDS, events, state: stateOf(events), machine };
 }
 
 /** The state after these changes. */
@@ -46,7 +47,7 @@ function stateOf({ all }: EventLog): TestState {
 }
 
 function answer(request: PastRequest, source: ReturnType<typeof past>): ReplyBody {
-  return present(pastAnswer(request, source).run(new WorkBudget(10_000)), "a short past");
+  return present(pastAnswer(request, source).run(new WorkBudget(new Bound(10_000))), "a short past");
 }
 
 function shown(answer: ReplyBody): string {
@@ -151,13 +152,13 @@ t.test(
     const countDuring = (meanwhile: (events: EventLog) => void): string => {
       const source = past();
       const count = pastAnswer(COUNT, source);
-      t.equal(count.run(new WorkBudget(2)), undefined, "an iteration is bounded");
+      t.equal(count.run(new WorkBudget(new Bound(2))), undefined, "an iteration is bounded");
       source.events.change("-a", "-old", "z");
       const later = stateOf(source.events);
       source.state.heads = (start, end) => later.heads(start, end);
       source.state.tombstones = (start, end) => later.tombstones(start, end);
       meanwhile(source.events);
-      return shown(present(count.run(new WorkBudget(1000)), "a short past"));
+      return shown(present(count.run(new WorkBudget(new Bound(1000))), "a short past"));
     };
     t.equal(
       countDuring(() => undefined),

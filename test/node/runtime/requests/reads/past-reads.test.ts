@@ -1,11 +1,8 @@
 import t from "tap";
+import { BOUNDS } from "../../../../../src/core/base/bounds.ts";
 import type { WorkBudget } from "../../../../../src/core/kv/history/work-budget.ts";
 import type { LinkId } from "../../../../../src/core/transport/service.ts";
-import {
-  PAST_READS_MAX,
-  PastReads,
-  WORK_PER_ITERATION,
-} from "../../../../../src/node/runtime/requests/reads/past-reads.ts";
+import { PAST_READS_MAX, PastReads } from "../../../../../src/node/runtime/requests/reads/past-reads.ts";
 import { text } from "../../../../framework/fixtures/test-state.ts";
 
 /** Runs reads of known cost, and records the outcome and iteration of each. */
@@ -62,7 +59,7 @@ t.test("a short search is answered in the same iteration", async (t) => {
 
 t.test("an iteration's budget is bounded, and a long search does not hold up a short one", async (t) => {
   const bench = new Bench();
-  const long = bench.add(WORK_PER_ITERATION * 3);
+  const long = bench.add(BOUNDS.readWorkPerIteration.max * 3);
   const short = bench.add(10);
   t.equal(bench.run(), true);
   t.equal(bench.told.get(short), "linearizable in iteration 1");
@@ -72,7 +69,7 @@ t.test("an iteration's budget is bounded, and a long search does not hold up a s
 
 t.test("many long searches run a few at a time, and all finish", async (t) => {
   const bench = new Bench();
-  const ids = Array.from({ length: 40 }, () => bench.add(WORK_PER_ITERATION));
+  const ids = Array.from({ length: 40 }, () => bench.add(BOUNDS.readWorkPerIteration.max));
   while (bench.run());
   const iterations = ids.map((id) => Number(bench.told.get(id)?.split(" ").at(-1)));
   t.ok(Math.max(...iterations) < 60, "nothing is done twice");
@@ -84,8 +81,8 @@ t.test("many long searches run a few at a time, and all finish", async (t) => {
 
 t.test("an expired search is refused, and an abandoned one dropped", async (t) => {
   const bench = new Bench();
-  const late = bench.add(WORK_PER_ITERATION * 10, { deadlineMs: 50 });
-  const gone = bench.add(WORK_PER_ITERATION * 10, { link: 2 });
+  const late = bench.add(BOUNDS.readWorkPerIteration.max * 10, { deadlineMs: 50 });
+  const gone = bench.add(BOUNDS.readWorkPerIteration.max * 10, { link: 2 });
   bench.run();
   bench.reads.expire(49);
   bench.reads.dropLink(2 as LinkId);

@@ -1,4 +1,5 @@
 import t from "tap";
+import { BOUNDS } from "../../../../../src/core/base/bounds.ts";
 import { LEASES_PAGE_MAX } from "../../../../../src/core/base/limits.ts";
 import { keyTagOf } from "../../../../../src/core/kv/access/certified.ts";
 import { prefixGrant } from "../../../../../src/core/kv/access/grants.ts";
@@ -23,6 +24,7 @@ t.test("reads return the remaining time of keys and leases", async (t) => {
   for (const [at, operation] of operations.entries())
     bench.one(1000, command(operation, { sequence: at + 1 }));
   const source = {
+    bounds: BOUNDS,
     state: bench.state,
     revision: bench.machine.revision,
     machine: bench.machine,
@@ -53,7 +55,13 @@ t.test("a full page of a lease's keys is short if the reader may not see a later
   const entries = names.map((name) => ({ key: text(name), value: text(""), lifetime }));
   bench.one(1000, command({ kind: "lease-grant", leaseId: 7, ttlMs: 800 }, { sequence: 1 }));
   bench.one(1000, command({ kind: "put-all", entries }, { sequence: 2 }));
-  const source = { state: bench.state, revision: 1, machine: bench.machine, time: { timeMs: 1000 } };
+  const source = {
+    bounds: BOUNDS,
+    state: bench.state,
+    revision: 1,
+    machine: bench.machine,
+    time: { timeMs: 1000 },
+  };
   const shownUnder = (prefix: string) => {
     const rights = {
       id: "u",
@@ -83,6 +91,7 @@ t.test("the list of principals has no verifiers", async (t) => {
   for (const [at, operation] of operations.entries())
     bench.one(1000, command(operation, { sequence: at + 1 }));
   const source = {
+    bounds: BOUNDS,
     state: bench.state,
     revision: bench.machine.revision,
     machine: bench.machine,

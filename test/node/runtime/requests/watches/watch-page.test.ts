@@ -1,4 +1,5 @@
 import t from "tap";
+import { BOUNDS } from "../../../../../src/core/base/bounds.ts";
 import type { ChangeRecord } from "../../../../../src/core/kv/history/change-record.ts";
 import { eventBytes, WatchPage } from "../../../../../src/node/runtime/requests/watches/watch-page.ts";
 import { text } from "../../../../framework/fixtures/test-state.ts";
@@ -15,7 +16,7 @@ function shown(page: WatchPage): string {
 }
 
 t.test("the next page starts after the last event of this one", async (t) => {
-  const page = new WatchPage({ from: 3, skip: 1 }, { events: 3, bytes: 10_000 }, () => undefined);
+  const page = new WatchPage({ from: 3, skip: 1, limit: 3, bytesMax: 10_000 }, BOUNDS, () => undefined);
   t.ok(page.offer(event("a", 2), undefined), "too early");
   t.ok(page.offer(event("a", 3), undefined), "had before");
   t.ok(page.isEmpty);
@@ -29,7 +30,7 @@ t.test("the next page starts after the last event of this one", async (t) => {
 
 t.test("a page that is not full ends at a revision boundary", async (t) => {
   const pageOf = (...revisions: number[]) => {
-    const page = new WatchPage({ from: 3, skip: 1 }, { events: 10, bytes: 10_000 }, () => undefined);
+    const page = new WatchPage({ from: 3, skip: 1, limit: 10, bytesMax: 10_000 }, BOUNDS, () => undefined);
     for (const revision of revisions) page.offer(event("a", revision), undefined);
     return page;
   };
@@ -41,7 +42,7 @@ t.test("a page that is not full ends at a revision boundary", async (t) => {
 });
 
 t.test("a page that is full where a revision ends stands at the next one", async (t) => {
-  const page = new WatchPage({ from: 1, skip: 0 }, { events: 1, bytes: 10_000 }, () => undefined);
+  const page = new WatchPage({ from: 1, skip: 0, limit: 1, bytesMax: 10_000 }, BOUNDS, () => undefined);
   t.ok(page.offer(event("a", 1), undefined));
   t.notOk(page.offer(event("a", 5), undefined));
   t.equal(shown(page), "a1 >5+0");
@@ -54,7 +55,7 @@ t.test("the previous record is looked up only if the event lacks it, and counts 
     asked++;
     return before;
   };
-  const page = new WatchPage({ from: 1, skip: 1 }, { events: 10, bytes: 1000 }, () => undefined);
+  const page = new WatchPage({ from: 1, skip: 1, limit: 10, bytesMax: 1000 }, BOUNDS, () => undefined);
   page.offer(event("a", 1), previousOf);
   t.equal(asked, 0);
   t.ok(page.offer(event("b", 1), previousOf));

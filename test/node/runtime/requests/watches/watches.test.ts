@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import t from "tap";
+import { BOUNDS } from "../../../../../src/core/base/bounds.ts";
 import { prefixEnd } from "../../../../../src/core/base/bytes.ts";
 import { NOBODY, nodeId, ROOT_GROUP, type Slot, slot } from "../../../../../src/core/base/ids.ts";
 import type { WorkBudget } from "../../../../../src/core/kv/history/work-budget.ts";
@@ -9,11 +10,7 @@ import { ALL_SHARDS, isInScope } from "../../../../../src/core/kv/shards/shard.t
 import type { LinkId } from "../../../../../src/core/transport/service.ts";
 import type { ReplyBody } from "../../../../../src/core/wire/reply-messages.ts";
 import type { WatchRequest } from "../../../../../src/core/wire/request-messages.ts";
-import {
-  EVENTS_PER_ITERATION_MAX,
-  WATCHES_MAX,
-  Watches,
-} from "../../../../../src/node/runtime/requests/watches/watches.ts";
+import { WATCHES_MAX, Watches } from "../../../../../src/node/runtime/requests/watches/watches.ts";
 import { fc } from "../../../../framework/fast-check.ts";
 import { fakeContext } from "../../../../framework/fixtures/fake-context.ts";
 import { text } from "../../../../framework/fixtures/test-state.ts";
@@ -266,7 +263,7 @@ t.test("old events are read a few at a time, and every watch is served", async (
   for (let more = true; more; iterations++) {
     const before = bench.log.looked;
     more = bench.hub.run(0);
-    t.ok(bench.log.looked - before <= EVENTS_PER_ITERATION_MAX + 600, "a bounded number");
+    t.ok(bench.log.looked - before <= BOUNDS.watchWorkPerIteration.max + 600, "a bounded number");
     if (iterations === 3) t.equal(bench.told(quick.id), "a@8001 >8002", "the others are not waited for");
   }
   for (const { id } of slow) t.equal(bench.told(id), "a@8001 >8002");
@@ -345,7 +342,7 @@ t.test("a watch that does not want to wait is answered in its own iteration", as
 
 t.test("a watch that is given up waits no longer, wherever it has come to; the others do", async (t) => {
   const bench = new Bench((log) => {
-    for (let count = 0; count <= EVENTS_PER_ITERATION_MAX; count++) log.change("b");
+    for (let count = 0; count <= BOUNDS.watchWorkPerIteration.max; count++) log.change("b");
   });
   const other = 2 as LinkId;
   const live = bench.watch(prefix("a/"));
@@ -474,7 +471,7 @@ t.test("a huge revision reaches live and late watches over several iterations", 
   t.ok(runAll(bench) < 11_000);
   t.equal(bench.told(live.id), "-z@1 >2");
   const late = bench.watch({ ...prefix("z"), from: 1 });
-  t.ok(runAll(bench) < 2 * EVENTS_PER_ITERATION_MAX);
+  t.ok(runAll(bench) < 2 * BOUNDS.watchWorkPerIteration.max);
   t.equal(bench.told(late.id), "-z@1 >2");
 });
 

@@ -1,10 +1,11 @@
 import t from "tap";
 import { txnOperation } from "../../../../../src/client/arguments/txn.ts";
+import { BOUNDS } from "../../../../../src/core/base/bounds.ts";
 import { BALLOT_ZERO, slot } from "../../../../../src/core/base/ids.ts";
 import { BATCH_BYTES_MAX, BATCH_COMMANDS_MAX, SLOT_KEYS_MAX } from "../../../../../src/core/base/limits.ts";
 import type { Batch, Command } from "../../../../../src/core/kv/command.ts";
 import type { LinkId } from "../../../../../src/core/transport/service.ts";
-import { Proposals, QUEUED_COMMANDS_MAX } from "../../../../../src/node/runtime/requests/writes/proposals.ts";
+import { Proposals } from "../../../../../src/node/runtime/requests/writes/proposals.ts";
 
 const COMMAND: Command = {
   identity: { client: new Uint8Array(16), sequence: 1, acknowledged: 0, deadlineMs: 1 },
@@ -72,7 +73,7 @@ t.test("the commands of one batch change no more keys than one slot may", async 
 
 t.test("the queue is bounded by count and by bytes", async (t) => {
   const many = new Proposals();
-  for (let id = 0; id < QUEUED_COMMANDS_MAX; id++) enqueue(many, id, 0);
+  for (let id = 0; id < BOUNDS.queuedCommands.max; id++) enqueue(many, id, 0);
   t.equal(many.isFull, true);
   many.takeBatch();
   t.equal(many.isFull, false);
