@@ -175,6 +175,8 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     files: ["src/gateway/console/page/size.ts"],
     exceptions: {
       "src/lab/debugger/page/": { parts: [], outside: ["preact", "preact/hooks"] },
+      // The simulated gateways run the real routes and services.
+      "src/lab/apis/": { parts: ["http-api", "etcd", "etcd-protocol", "port"] },
       // They run the real reader of backups.
       "src/lab/workload/large-delete.ts": { parts: ["backup"] },
       "src/lab/workload/lasting-backup.ts": { parts: ["backup"] },

@@ -17,14 +17,27 @@ import { isHistoryPath } from "./http/item-path.ts";
 import { jsonPieces } from "./http/json-pieces.ts";
 import { touchKey } from "./http/keys.ts";
 import { Parameters } from "./http/parameters.ts";
+import { doubtful, type Problem, problemOf } from "./http/problem.ts";
 import type { Answer, Context, Input, Method, Route } from "./http/route.ts";
+
+/** The parts of a request that its handling depends on. The simulator makes them without a server. */
+interface Request extends Pick<FastifyRequest, "id" | "method" | "headers" | "params" | "body" | "ip"> {
+  readonly raw: { readonly url?: string | undefined };
+  readonly socket: object;
+}
+
+/** What a handler does with a response before it has an answer. */
+interface Reply {
+  header(name: string, value: string): unknown;
+  readonly raw: { once(event: "close", listener: () => void): unknown };
+}
 
 export interface RequestScope {
   readonly client: Client;
   /** Fires when the gateway stops, so that streams end. */
   readonly stopping: AbortSignal;
   readonly principal: Principal;
-  readonly reply: FastifyReply;
+  readonly reply: Reply;
   readonly crypto: Pick<Crypto, "sha256">;
   readonly timers: Timers;
   readonly clock: Clock;
@@ -33,12 +46,12 @@ export interface RequestScope {
 
 const NO_BODY = new Uint8Array();
 
-/** Handles one request, from headers to response. Throws errors that `problemOf` translates. */
-export async function exchange(found: Route, request: FastifyRequest, scope: RequestScope): Promise<Answer> {
+/** Handles one request, from headers to response. Throws errors that `problemFor` translates. */
+export async function exchange(found: Route, request: Request, scope: RequestScope): Promise<Answer> {
   const route = routeOf(found, request);
   const input = inputOf(route, request, scope);
   // Create the context first, to detect a client that disconnects while the body is parsed.
-  const context = contextOf(input, { ...scope, client: clientFor(route, request, scope) });
+  const context = contextOf(input, request, { ...scope, client: clientFor(route, request, scope) });
   if (route.access === "write") refuseWeakChange(input.query);
   const plan = await route.plan(input);
   const { warning } = input.body;
@@ -76,14 +89,21 @@ function refuseRevoked({ isRevoked }: Principal): void {
 /** Never take the source address from a header, which any client can forge. */
 function clientFor(
   { access }: Route,
-  { ip }: FastifyRequest,
+  { ip }: Request,
   { client, principal: { rights } }: RequestScope,
 ): Client {
   return rights === undefined && access !== "write" ? client : client.onBehalfOf({ rights, source: ip });
 }
 
+/** The response to a request that has failed. */
+export function problemFor(error: unknown, { id, method, headers }: Request): Problem {
+  const isConditional = error instanceof ConditionalError;
+  const problem = problemOf(isConditional ? error.cause : error, id, isConditional);
+  return "idempotency-key" in headers && !["GET", "HEAD"].includes(method) ? doubtful(problem) : problem;
+}
+
 /** Marks the error of a request whose condition came from a header. */
-export class ConditionalError extends Error {
+class ConditionalError extends Error {
   override readonly name = "ConditionalError";
 
   constructor(cause: unknown) {
@@ -97,7 +117,7 @@ function refuseAccess({ rights }: Principal, touch: KeyAccess): void {
   if (refusal !== undefined) throw new HttpError(403, "forbidden", refusal);
 }
 
-function inputOf(route: Route, request: FastifyRequest, { clock, pause }: RequestScope): Input {
+function inputOf(route: Route, request: Request, { clock, pause }: RequestScope): Input {
   return {
     method: request.method as Method,
     query: queryOf(route, request),
@@ -113,39 +133,39 @@ function inputOf(route: Route, request: FastifyRequest, { clock, pause }: Reques
   };
 }
 
-function routeOf(found: Route, request: FastifyRequest): Route {
+function routeOf(found: Route, request: Request): Route {
   return isHistoryPath(remainderOf(request)) ? (found.history ?? found) : found;
 }
 
-function queryOf(route: Route, { raw: { url = "" } }: FastifyRequest): Parameters {
+function queryOf(route: Route, { raw: { url = "" } }: Request): Parameters {
   const question = url.indexOf("?");
   return new Parameters(question === -1 ? "" : url.slice(question + 1), route.parameters);
 }
 
 /** The request's `timeout` in ms, if it has one. Throws an HttpError if its parameters are not valid. */
-export function timeoutOf(route: Route, request: FastifyRequest): number | undefined {
+export function timeoutOf(route: Route, request: Request): number | undefined {
   return queryOf(routeOf(route, request), request).duration("timeout", TIMEOUT_MS_MAX);
 }
 
 /** The key used for fair scheduling of the request on a busy node. */
-export function senderOf({ rights }: Principal, request: FastifyRequest): string {
+export function senderOf({ rights }: Principal, request: Request): string {
   return rights?.id ?? request.ip;
 }
 
-function segmentsOf({ params }: FastifyRequest): Input["segments"] {
+function segmentsOf({ params }: Request): Input["segments"] {
   return params as Input["segments"];
 }
 
-function remainderOf(request: FastifyRequest): string {
+function remainderOf(request: Request): string {
   return segmentsOf(request)["*"] ?? "";
 }
 
-function contextOf(input: Input, scope: RequestScope): Context {
+function contextOf(input: Input, request: Request, scope: RequestScope): Context {
   const timeoutMs = input.query.duration("timeout", TIMEOUT_MS_MAX);
   const { principal, reply } = scope;
   const requester = {
-    sender: senderOf(principal, reply.request),
-    connection: reply.request.socket,
+    sender: senderOf(principal, request),
+    connection: request.socket,
     isOver: false,
   };
   const common = timeoutMs === undefined ? { requester } : { requester, timeoutMs };
@@ -162,7 +182,7 @@ function contextOf(input: Input, scope: RequestScope): Context {
   return {
     client: scope.client,
     rights: principal.rights,
-    source: reply.request.ip,
+    source: request.ip,
     clock: scope.clock,
     timers: scope.timers,
     timing,

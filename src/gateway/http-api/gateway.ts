@@ -31,11 +31,11 @@ import {
 } from "./access/request-guards.ts";
 import { TlsIdentities } from "./access/tls-identities.ts";
 import { docsRoutes } from "./docs-routes.ts";
-import { ConditionalError, clusterHeaders, exchange, send, senderOf } from "./exchange.ts";
+import { clusterHeaders, exchange, problemFor, send, senderOf } from "./exchange.ts";
 import type { ReadAsset } from "./http/file-route.ts";
 import { HttpError, notFound } from "./http/http-error.ts";
 import { protectedUrl } from "./http/item-path.ts";
-import { doubtful, PROBLEM_TYPE, type Problem, problemOf } from "./http/problem.ts";
+import { PROBLEM_TYPE } from "./http/problem.ts";
 import type { Route } from "./http/route.ts";
 import { type ConsoleSource, consoleRoutes } from "./monitoring/console-routes.ts";
 import { exposition, type Metric } from "./monitoring/exposition.ts";
@@ -226,9 +226,7 @@ export class Gateway {
   }
 
   #refuse(error: unknown, request: FastifyRequest, reply: FastifyReply): FastifyReply {
-    const mayRepeat = "idempotency-key" in request.headers && !["GET", "HEAD"].includes(request.method);
-    const refusal = this.#problem(error, request);
-    const problem = mayRepeat ? doubtful(refusal) : refusal;
+    const problem = problemFor(bodyLimitError(error, request) ?? error, request);
     if (problem.status === 500) this.#services.onFault(error);
     return reply
       .code(problem.status)
@@ -236,18 +234,17 @@ export class Gateway {
       .type(PROBLEM_TYPE)
       .send(`${JSON.stringify(problem.body)}\n`);
   }
+}
 
-  #problem(error: unknown, request: FastifyRequest): Problem {
-    if (error instanceof ConditionalError) return problemOf(error.cause, request.id, true);
-    const fault = error as FastifyError;
-    if (fault.code !== "FST_ERR_CTP_BODY_TOO_LARGE") return problemOf(error, request.id, false);
-    const limit = request.routeOptions.bodyLimit;
-    const actual = Number(request.headers["content-length"] ?? Number.NaN);
-    const size = Number.isSafeInteger(actual) ? `, but has ${actual}` : "";
-    const message = `the body is limited to ${limit} bytes here${size}`;
-    const details = { limit, ...(Number.isSafeInteger(actual) ? { actual } : {}) };
-    return problemOf(new HttpError(413, "too_large", message, { details }), request.id, false);
-  }
+/** Names the limit, if the error is Fastify's refusal of a large body. */
+function bodyLimitError(error: unknown, request: FastifyRequest): HttpError | undefined {
+  if ((error as FastifyError).code !== "FST_ERR_CTP_BODY_TOO_LARGE") return undefined;
+  const limit = request.routeOptions.bodyLimit;
+  const actual = Number(request.headers["content-length"] ?? Number.NaN);
+  const size = Number.isSafeInteger(actual) ? `, but has ${actual}` : "";
+  const message = `the body is limited to ${limit} bytes here${size}`;
+  const details = { limit, ...(Number.isSafeInteger(actual) ? { actual } : {}) };
+  return new HttpError(413, "too_large", message, { details });
 }
 
 function unknownRoute(routes: readonly Route[], request: FastifyRequest): HttpError {

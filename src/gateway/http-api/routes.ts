@@ -17,25 +17,28 @@ import { TXN_ROUTES } from "./v1/txn-routes.ts";
 import { USAGE_ROUTE } from "./v1/usage-route.ts";
 import { WATCH_ROUTE } from "./v1/watch-routes.ts";
 
-const ITEMS: readonly Route[] = [ITEM_READ, ...ITEM_WRITES, ITEM_PATCH, ...RANGE_ROUTES, ...TXN_ROUTES];
+/** The routes that need only a client. */
+export const DATA_ROUTES: readonly Route[] = [
+  ...SIMPLE_READS,
+  ...SIMPLE_WRITES,
+  SIMPLE_MODIFY,
+  ITEM_READ,
+  ...ITEM_WRITES,
+  ITEM_PATCH,
+  ...RANGE_ROUTES,
+  ...TXN_ROUTES,
+  USAGE_ROUTE,
+  ...PAST_ROUTES,
+  ...LEASE_ROUTES,
+  LOCK_LIST,
+  ...LOCK_ROUTES,
+  ...REPORT_ROUTES,
+  WATCH_ROUTE,
+];
 
 /** The route table. */
 export function allRoutes(options: MetricsOptions): readonly Route[] {
-  return [
-    ...SIMPLE_READS,
-    ...SIMPLE_WRITES,
-    SIMPLE_MODIFY,
-    ...ITEMS,
-    USAGE_ROUTE,
-    ...PAST_ROUTES,
-    ...LEASE_ROUTES,
-    LOCK_LIST,
-    ...LOCK_ROUTES,
-    ...REPORT_ROUTES,
-    WATCH_ROUTE,
-    ...healthRoutes(options),
-    metricsRoute(options),
-  ];
+  return [...DATA_ROUTES, ...healthRoutes(options), metricsRoute(options)];
 }
 
 export function methodsOf({ method }: Pick<Route, "method">): readonly Method[] {

@@ -4,6 +4,7 @@ import { decodeBatch } from "../../core/wire/commands/command-codec.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import type { Step } from "../../node/runtime/step.ts";
 import { Answers } from "./answers.ts";
+import { ApiAnswers } from "./api-answers.ts";
 import { ClusterTimeOracle } from "./cluster-time.ts";
 import { ComparisonCache } from "./comparison-cache.ts";
 import { EarlyExpiryOracle } from "./early-expiry.ts";
@@ -44,6 +45,7 @@ export class ClusterOracle {
   readonly #bounds: StaleBounds;
   /** Must receive every client's requests, replies and failures. */
   readonly answers: Answers;
+  readonly apiAnswers = new ApiAnswers(this.#model);
   readonly #stamps: ClusterTimeOracle;
   readonly #pace: EarlyExpiryOracle;
   readonly #leases: Leases;

@@ -13,6 +13,8 @@ export interface Watched {
   readonly from: number | undefined;
   /** The highest revision that any client had observed. */
   readonly revisionFloor: number;
+  /** etcd's events have no time, author or previous revision, and its clients see nothing below their own compaction. */
+  readonly isEtcd?: boolean;
 }
 
 /** Checks a watch against the model: each event must be the next matching change, whichever node sends it. */
@@ -49,13 +51,18 @@ export class WatchTrack {
   /** Called when the watch is rejected, for example because its start revision is compacted. */
   onRefused({ code }: Failure): void {
     if (code !== "compacted") return;
-    const { compacted } = this.#model.metaAt(this.#model.watermark);
+    const compacted = this.#compacted;
     demand(
       this.#next > 0 && compacted >= this.#next,
       "I22 only compacted revisions are refused",
       () =>
         `${this.#watched.name} was refused revision ${this.#next}, but the history is compacted only up to ${compacted}`,
     );
+  }
+
+  get #compacted(): number {
+    const { compacted, floor = 0 } = this.#model.metaAt(this.#model.watermark);
+    return this.#watched.isEtcd ? Math.max(compacted, floor - 1) : compacted;
   }
 
   #onProgress(revision: number): void {
@@ -79,7 +86,7 @@ export class WatchTrack {
 
   #onChange(event: Exclude<WatchEvent, { kind: "progress" }>): void {
     const { key, revision, previousRevision, previous, endsRevision } = event;
-    const { name } = this.#watched;
+    const { name, isEtcd } = this.#watched;
     demand(
       this.#at !== undefined,
       RULE,
@@ -91,13 +98,14 @@ export class WatchTrack {
       wanted !== undefined &&
         wanted.key === keyText(key) &&
         wanted.change.revision === revision &&
-        wanted.change.previousRevision === previousRevision &&
-        isSignedLike(wanted.change, event.time?.getTime(), event.author) &&
+        (isEtcd || wanted.change.previousRevision === previousRevision) &&
+        (isEtcd || isSignedLike(wanted.change, event.time?.getTime(), event.author)) &&
         equalRecords(wanted.change.record, record),
       RULE,
       () => `${name} received ${keyText(key)}@${revision}; expected ${textOf(wanted)}`,
     );
-    this.#checkPrevious(wanted, previous);
+    if (!isEtcd || previous !== undefined || revision > this.#compacted + 1)
+      this.#checkPrevious(wanted, previous);
     this.#at += 1;
     const isLast = this.#wanted()?.change.revision !== revision;
     demand(

@@ -1,5 +1,6 @@
 import { OPERATION_KINDS, type Operation } from "../../core/kv/command.ts";
 import { STORAGE_PATHS } from "../../node/storage/sizes.ts";
+import { API_NAMES } from "../apis/api.ts";
 import { EXECUTED_REFUSALS } from "../oracles/changes.ts";
 import { ORDERS } from "../shards/random-operator.ts";
 import { REQUESTS } from "../shards/requests.ts";
@@ -53,6 +54,11 @@ const SITUATIONS = [
   ...DELETE_READERS.map((reader) => `${reader}-in-large-delete`),
   "install-under-watch",
   "link-aged-while-roaming",
+  "connection-abandoned",
+  "keyed-write-replayed",
+  "long-poll",
+  "stream-resumed-inside-revision",
+  ...API_NAMES.map((api) => `lock-over-${api}`),
 ];
 
 const payloads = (prefix: string): readonly string[] =>
@@ -74,6 +80,8 @@ const GROUPS: Expected = [
   { title: "processes killed at", prefix: "killed:", names: CRASH_POINTS },
   { title: "messages between members", prefix: "message:", names: payloads("message:") },
   { title: "operations answered", prefix: "operation:", names: ANSWERED },
+  { title: "HTTP requests", prefix: "http:", names: [] },
+  { title: "etcd requests", prefix: "etcd:", names: [] },
   { title: "reads of what was", prefix: "read:", names: READS },
   { title: "refusals by the log", prefix: "refusal:", names: [...EXECUTED_REFUSALS] },
   { title: "requests of clients", prefix: "request:", names: payloads("request:") },

@@ -4,6 +4,7 @@ import type { TransportFactory } from "../../core/transport/service.ts";
 import type { NodeRecorder } from "../../node/runtime/node-recorder.ts";
 import type { Step } from "../../node/runtime/step.ts";
 import type { Identity } from "../../node/storage/storage.ts";
+import { SimulatedGateway } from "../apis/simulated-gateway.ts";
 import { ClusterOracle } from "../oracles/cluster-oracle.ts";
 import { Deliveries } from "../oracles/deliveries.ts";
 import { CallLog } from "../oracles/history/call-log.ts";
@@ -12,7 +13,7 @@ import { SnapshotOracle } from "../oracles/history/snapshot-oracle.ts";
 import { SlotOracle } from "../oracles/protocol/slot-oracle.ts";
 import { Trace, type TraceObserver } from "../trace.ts";
 import { Clients } from "../workload/clients.ts";
-import { LARGE_PREFIX } from "../workload/large-delete.ts";
+import { HOT_PREFIX } from "../workload/hot-keys.ts";
 import { keysOfNodes, openEncrypted, openEndpoint } from "../world/encrypted-transport.ts";
 import { genesisOf, type Member, withJoiners } from "../world/member.ts";
 import { Nemesis } from "../world/nemesis.ts";
@@ -78,6 +79,7 @@ export class SwarmWorld {
   readonly history: History;
   readonly calls = new CallLog();
   readonly members: readonly Member[];
+  readonly #gateways: readonly SimulatedGateway[];
   readonly clients: Clients;
   readonly #nemesis: Nemesis;
   /** The virtual time at which the faults ended; 0 until then. */
@@ -103,6 +105,7 @@ export class SwarmWorld {
     });
     this.members = this.#makeMembers(everybody, genesis);
     this.cluster = this.#makeClusterOracle(genesis);
+    this.#gateways = plan.hasGateways ? this.#makeGateways() : [];
     this.clients = this.#makeClients();
     this.#nemesis = new Nemesis({
       ...deps,
@@ -111,7 +114,7 @@ export class SwarmWorld {
       network: this.#network,
       plan,
       members: this.members,
-      clients: this.clients.programs,
+      clients: [...this.clients.programs, ...this.#gateways],
       handOver: (to) => this.clients.handOver(to),
       stand: (member) => this.clients.stand(member),
       burstAt: ({ address }) => this.clients.burstAt(address),
@@ -180,7 +183,11 @@ export class SwarmWorld {
         clockRate: this.plan.clockRates[index],
         electionTimeoutMs: this.plan.electionTimeoutsMs[index],
         keeping: keepingOf(this.plan),
-        onDown: (down) => this.#nemesis.onDown(down),
+        openGateway: (host) => this.#gateways[index]?.onNodeStarted(host),
+        onDown: (down) => {
+          this.#gateways[index]?.onNodeDown();
+          this.#nemesis.onDown(down);
+        },
         sizes: this.plan.sizes,
         checkState: () => this.cluster.checkState(index),
         onCrash: () => {
@@ -243,10 +250,22 @@ export class SwarmWorld {
       clocks: () => new Map(this.members.map(({ name, host }) => [name, host.nowMs()])),
       onEnded: (ended) => {
         this.trace.count("operation:ended");
-        // The call log does not cover the keys of large deletes.
-        if (!ended.keys.some((key) => key.startsWith(LARGE_PREFIX))) this.calls.onEnded(ended);
+        const keys = ended.keys.filter((key) => key.startsWith(HOT_PREFIX));
+        if (keys.length > 0) this.calls.onEnded({ ...ended, keys });
       },
     });
+  }
+
+  #makeGateways(): readonly SimulatedGateway[] {
+    const shared = {
+      scheduler: this.scheduler,
+      crypto: this.#options.crypto,
+      listener: this.cluster.answers,
+    };
+    return this.members.map(
+      ({ name, address }) =>
+        new SimulatedGateway({ ...shared, name: `${name}g`, address, random: this.random.fork() }),
+    );
   }
 
   #makeClients(): Clients {
@@ -261,6 +280,8 @@ export class SwarmWorld {
       openTransport: transportOf(transport),
       hasPrincipals: transport === "encrypted",
       listener: this.cluster.answers,
+      apiAnswers: this.cluster.apiAnswers,
+      gateways: this.#gateways,
       history: this.history,
       snapshots: this.snapshots,
       calls: this.calls,

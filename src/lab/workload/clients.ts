@@ -1,4 +1,5 @@
 import type { Address } from "../../core/base/seams.ts";
+import { API_NAMES, type ApiName } from "../apis/api.ts";
 import type { MachineWatches } from "../oracles/watch-log.ts";
 import type { Host } from "../world/host.ts";
 import { clientHost } from "../world/host.ts";
@@ -6,6 +7,7 @@ import type { ClientProgram } from "../world/nemesis.ts";
 import { payloadName } from "../world/payload-names.ts";
 import type { WorldContext } from "../world/simulated-network.ts";
 import { watchedTransport } from "../world/watched-transport.ts";
+import { TABLE_PREFIX } from "./api-work.ts";
 import { COMMONNESS } from "./drawn-change.ts";
 import { HotKeys } from "./hot-keys.ts";
 import { KeyRing } from "./key-ring.ts";
@@ -15,6 +17,7 @@ import { Session } from "./session.ts";
 /** Ports of one machine's sockets: an application opens a new one for each of its short-lived clients. */
 const PORT_FIRST = 10_000;
 const PORTS_PER_CLIENT = 15_000;
+const API_WATCH_PREFIXES = ["", TABLE_PREFIX, TABLE_PREFIX, `${TABLE_PREFIX}1`];
 
 export interface ClientsOptions extends WorldContext, ClientContext {
   /** Whether links are encrypted. Each machine then has its own principal. */
@@ -29,7 +32,10 @@ export interface ClientsOptions extends WorldContext, ClientContext {
 interface Machine extends ClientProgram {
   readonly index: number;
   readonly workers: readonly string[];
-  readonly watching: MachineWatches;
+  /** The worker for each API. */
+  readonly apiWorkers: readonly (readonly [ApiName, string])[];
+  /** Its watches, with the API of each that does not use the library. */
+  readonly watches: readonly { readonly watching: MachineWatches; readonly api?: ApiName }[];
   session: Session | undefined;
   /** The number of unfinished tasks in the current process. */
   outstanding: number;
@@ -52,7 +58,10 @@ export class Clients {
     const { clients, hotKeys, hotShare } = options.workload;
     this.#options = options;
     this.#machines = Array.from({ length: clients }, (_, index) => this.#makeMachine(index));
-    const workers = this.#machines.flatMap((machine) => machine.workers);
+    const workers = this.#machines.flatMap((machine) => [
+      ...machine.workers,
+      ...machine.apiWorkers.map(([, worker]) => worker),
+    ]);
     this.#keys = new KeyRing(workers, hotKeys, hotShare);
   }
 
@@ -76,8 +85,7 @@ export class Clients {
 
   /** Whether every watcher has received every change so far. */
   get areWatchersCurrent(): boolean {
-    const watching = this.#machines.slice(0, this.#options.workload.watchers);
-    return watching.every(({ watching: { track } }) => track?.isComplete === true);
+    return this.#machines.every(({ watches }) => watches.every(({ watching }) => watching.track?.isComplete));
   }
 
   /** Shortens the workers' pauses from now on. */
@@ -157,14 +165,20 @@ export class Clients {
   }
 
   #makeMachine(index: number): Machine {
-    const { scheduler, random, workload } = this.#options;
+    const { scheduler, random, workload, gateways, watching } = this.#options;
     const name = `c${index + 1}`;
     const host: Host = clientHost(name, scheduler, random.fork(), () => machine.session?.isWaiting === true);
+    const apis = gateways.length > 0 ? API_NAMES : [];
+    const prefix = random.isLucky(0.5) ? this.#hot.prefix : "";
     const machine: Machine = {
       index,
       host,
       workers: Array.from({ length: workload.workersPerClient }, (_, at) => `${name}w${at + 1}`),
-      watching: this.#options.watching(random.isLucky(0.5) ? this.#hot.prefix : ""),
+      apiWorkers: apis.map((api) => [api, `${name}${api}`]),
+      watches: [
+        ...(index < workload.watchers ? [{ watching: watching(prefix) }] : []),
+        ...apis.map((api) => ({ api, watching: watching(random.pick(API_WATCH_PREFIXES)) })),
+      ],
       session: undefined,
       outstanding: 0,
       sockets: 0,
@@ -181,7 +195,14 @@ export class Clients {
       const session = this.#open(machine);
       machine.session = session;
       if (this.#isStopping) session.stop();
-      if (machine.index < workload.watchers) session.watch().catch(this.#options.scheduler.fail);
+      for (const { watching, api } of machine.watches)
+        session.watch(watching, api).catch(this.#options.scheduler.fail);
+      for (const [api, worker] of machine.apiWorkers) {
+        this.#await(machine, session.useApi(api, worker));
+        this.#await(machine, session.contend(api, worker));
+        // A lock needs two contenders.
+        if (workload.clients === 1) this.#await(machine, session.contend(api, worker));
+      }
       for (const worker of machine.workers) this.#await(machine, session.work(worker));
       // If compactions are frequent, each machine runs a backup whose history they must preserve.
       if (workload.mix.compact > COMMONNESS.compact) this.#await(machine, session.backUp(machine.index + 1));
@@ -217,7 +238,6 @@ export class Clients {
       random: random.fork(),
       keys: this.#keys,
       hot: this.#hot,
-      watching: machine.watching,
       isSilent: () => this.isSilent,
       onAnswered: () => {
         this.#answered++;

@@ -1,5 +1,6 @@
 import type { Operation, Result } from "../../core/kv/command.ts";
 
+export const HOT_PREFIX = "m/";
 /** Few keys, so that requests conflict; all under one prefix, so that ranges hold several of them. */
 const KEY_COUNT = 6;
 /** The number of recent leases kept for later requests. Some will have ended by then. */
@@ -20,7 +21,7 @@ export class HotKeys {
   readonly #told = new Map<string, KnownRecord>();
   #leases: readonly number[] = [];
 
-  constructor(prefix = "m/") {
+  constructor(prefix = HOT_PREFIX) {
     this.prefix = prefix;
     this.keys = Array.from({ length: KEY_COUNT }, (_, at) => `${prefix}${at + 1}`);
   }

@@ -5,14 +5,16 @@ import type { Address, Crypto } from "../../core/base/seams.ts";
 import { parseRequestId, type RequestId } from "../../core/calls/request-id.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
 import { decodeCommand } from "../../core/wire/commands/command-codec.ts";
+import type { SimulatedGateway } from "../apis/simulated-gateway.ts";
 import type { Answers } from "../oracles/answers.ts";
+import type { ApiAnswers } from "../oracles/api-answers.ts";
 import { tapped } from "../oracles/client-tap.ts";
 import type { CallLog } from "../oracles/history/call-log.ts";
 import type { Action, History, OpenOperation, Outcome } from "../oracles/history/history.ts";
 import type { SnapshotOracle } from "../oracles/history/snapshot-oracle.ts";
-import type { MachineWatches } from "../oracles/watch-log.ts";
 import { credentialsOf } from "../world/encrypted-transport.ts";
 import type { Host } from "../world/host.ts";
+import type { Scheduler } from "../world/scheduler.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import type { SimulatedNetwork } from "../world/simulated-network.ts";
 import type { HotKeys } from "./hot-keys.ts";
@@ -29,7 +31,11 @@ export interface ClientContext {
   readonly openTransport: TransportFactory;
   /** Checks every request, reply and failure. */
   readonly listener: Answers;
+  readonly apiAnswers: ApiAnswers;
+  readonly scheduler: Scheduler;
   readonly members: readonly Address[];
+  /** Empty unless the seed uses the HTTP and etcd APIs. */
+  readonly gateways: readonly SimulatedGateway[];
   /** The current members. A client configured only with a removed member gets no response. */
   readonly present: () => readonly Address[];
   readonly crypto: Crypto;
@@ -53,7 +59,6 @@ export interface ProgramContext extends ClientContext {
   readonly nextAddress: () => Address;
   readonly keys: KeyRing;
   readonly hot: HotKeys;
-  readonly watching: MachineWatches;
   /** Whether the client should start no new requests for now. */
   readonly isSilent: () => boolean;
   /** Called when a request gets a response. */

@@ -14,9 +14,7 @@ const NODE_TIMEOUT_MS = 1000;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-type Get = (
-  key: Uint8Array,
-) => Promise<{ readonly record: KeyRecord | undefined; readonly revision: number }>;
+type Get = (key: string) => Promise<{ readonly record: KeyRecord | undefined; readonly revision: number }>;
 
 /** Issues one application's reads at every consistency level, and records their results. */
 export class Reads {
@@ -38,8 +36,12 @@ export class Reads {
           : this.linearizable(worker, key, TIMEOUT_MS);
       case 1: {
         const address = random.pick(members);
-        return this.#linearizable(worker, key, (bytes) =>
-          readAtNode(address, { key: bytes, timeoutMs: NODE_TIMEOUT_MS }, this.#program.seams()),
+        return this.linearizableWith(worker, key, () =>
+          readAtNode(
+            address,
+            { key: encoder.encode(key), timeoutMs: NODE_TIMEOUT_MS },
+            this.#program.seams(),
+          ),
         );
       }
       case 2:
@@ -53,7 +55,7 @@ export class Reads {
   }
 
   linearizable(worker: string, key: string, timeoutMs: number): Promise<void> {
-    return this.#linearizable(worker, key, (bytes) => this.#program.client.get(bytes, { timeoutMs }));
+    return this.linearizableWith(worker, key, () => this.#program.client.get(key, { timeoutMs }));
   }
 
   /** Makes enough gets in a row that the client switches to quorum reads. It keeps using them afterwards. */
@@ -64,11 +66,11 @@ export class Reads {
       await this.linearizable(worker, key, TIMEOUT_MS);
   }
 
-  async #linearizable(worker: string, key: string, get: Get): Promise<void> {
+  async linearizableWith(worker: string, key: string, get: Get): Promise<void> {
     const program = this.#program;
     const open = program.invoke(worker, key, { kind: "get" });
     try {
-      const { record, revision } = await program.call(get(encoder.encode(key)));
+      const { record, revision } = await program.call(get(key));
       const seen = record === undefined ? undefined : seenRecord(record);
       program.finish(open, { kind: "read", record: seen, revision });
       program.context.snapshots.onRead({ client: worker, key, record: seen, revision }, 0);

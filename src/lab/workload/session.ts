@@ -1,7 +1,13 @@
 import { bytesOf } from "../../client/arguments/key-bytes.ts";
+import type { Watch } from "../../client/watches/watch.ts";
 import type { Address } from "../../core/base/seams.ts";
+import type { ApiName } from "../apis/api.ts";
+import { EtcdClient } from "../apis/etcd-client.ts";
+import { HttpClient } from "../apis/http-client.ts";
 import { readAtNode } from "../node-client.ts";
+import type { MachineWatches } from "../oracles/watch-log.ts";
 import { credentialsOf, FIRST_ADMIN } from "../world/encrypted-transport.ts";
+import { ApiWork } from "./api-work.ts";
 import { BorrowedIds, GUESTS } from "./borrowed-ids.ts";
 import { HotWork } from "./hot-work.ts";
 import { LARGE_PREFIX, LargeDelete } from "./large-delete.ts";
@@ -9,9 +15,10 @@ import { LastingBackup } from "./lasting-backup.ts";
 import { Program, type ProgramContext } from "./program.ts";
 import { Reads } from "./reads.ts";
 import { asRefusal, TIMEOUT_MS } from "./retries.ts";
-import { Watcher } from "./watcher.ts";
+import { Watcher, type WatchSource } from "./watcher.ts";
 import { Writes } from "./writes.ts";
 
+const API_PAUSE_MS_MAX = 600;
 const BACKUP_PAUSE_MS_MAX = 5000;
 /** The probability that an operator discards all history just before an incremental backup. */
 const UPKEEP_CHANCE = 0.3;
@@ -42,10 +49,11 @@ export class Session {
   readonly #reads: Reads;
   readonly #writes: Writes;
   readonly #hotWork: HotWork;
-  readonly #watcher: Watcher;
   readonly #borrowedIds: BorrowedIds;
   /** Resolves when the principals of this application exist. */
   readonly #enrolled: Promise<unknown>;
+  /** The current watch of the library. */
+  #watch: Watch | undefined;
   #isStopping = false;
   #isHurried = false;
 
@@ -55,7 +63,6 @@ export class Session {
     this.#reads = new Reads(this.#program);
     this.#writes = new Writes(this.#program);
     this.#hotWork = new HotWork(this.#program);
-    this.#watcher = new Watcher(this.#program, () => !this.#isStopping);
     this.#borrowedIds = new BorrowedIds(this.#program);
     const principals = context.principal === "" ? [] : [context.principal, ...GUESTS];
     this.#enrolled = Promise.all(principals.map((id) => this.#enroll(id)));
@@ -141,14 +148,43 @@ export class Session {
     }
   }
 
-  /** Runs a watch for the lifetime of the process. */
-  async watch(): Promise<never> {
+  /** Runs a watch for the lifetime of the process, with the library or on an API. */
+  async watch(watching: MachineWatches, api: ApiName | undefined): Promise<never> {
+    const work = api && this.#workOn(api, `${this.#program.name} ${api}`);
+    const open: WatchSource["open"] = work ? work.watch.bind(work) : this.#openWatch.bind(this);
+    const watcher = new Watcher(
+      this.#program,
+      watching,
+      { isEtcd: api === "etcd", open },
+      () => !this.#isStopping,
+    );
     await this.#enrolled;
-    return this.#watcher.run();
+    return watcher.run();
   }
 
+  /** The next watch resumes from its position. */
   async interruptWatch(): Promise<void> {
-    this.#watcher.interrupt();
+    this.#watch?.close();
+  }
+
+  /** Sends requests to an API in a loop. After `stop`, it goes on until one succeeds. */
+  async useApi(api: ApiName, worker: string): Promise<void> {
+    const { random, host } = this.#program.context;
+    const work = this.#workOn(api, worker);
+    for (let refusal: unknown; !this.#isStopping || refusal !== undefined; ) {
+      await host.sleep(random.below(API_PAUSE_MS_MAX));
+      refusal = await work.request().catch(asRefusal);
+    }
+  }
+
+  /** Contends for the lock of an API in a loop. After `stop`, it gives the lock up and returns. */
+  async contend(api: ApiName, worker: string): Promise<void> {
+    const { random, host } = this.#program.context;
+    const work = this.#workOn(api, worker);
+    while (!this.#isStopping) {
+      await host.sleep(random.below(API_PAUSE_MS_MAX));
+      await work.contend(() => !this.#isStopping).catch(asRefusal);
+    }
   }
 
   /** Makes a put that must succeed, and a read that must see it. */
@@ -239,6 +275,21 @@ export class Session {
 
   async stand(at: Address): Promise<void> {
     await this.#program.call(this.#program.client.operator.stand(at, { timeoutMs: 1000 })).catch(asRefusal);
+  }
+
+  #workOn(api: ApiName, worker: string): ApiWork {
+    const { context } = this.#program;
+    return new ApiWork(
+      this.#program,
+      api === "http" ? new HttpClient(context) : new EtcdClient(context),
+      worker,
+    );
+  }
+
+  #openWatch(prefix: string, from: number | undefined): Watch {
+    const options = { prefix, previous: true, progress: true, timeoutMs: TIMEOUT_MS };
+    this.#watch = this.#program.client.watch(from === undefined ? options : { ...options, from });
+    return this.#watch;
   }
 
   /** Writes through each member, and reads the key at once with a client that uses quorum reads. */

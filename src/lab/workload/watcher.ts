@@ -1,15 +1,20 @@
-import type { Watch } from "../../client/watches/watch.ts";
+import type { WatchEvent } from "../../client/replies.ts";
 import { KvdError } from "../../core/base/errors.ts";
-import type { WatchTrack } from "../oracles/watch-log.ts";
+import type { MachineWatches, WatchTrack } from "../oracles/watch-log.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import type { Program } from "./program.ts";
 
-const TIMEOUT_MS = 4000;
 /** The retry delay when no node responds. */
 const PAUSE_MS = 300;
 const CHANCE = { again: 0.02, slow: 0.02, fromNow: 0.1 } as const;
 /** The longest pause of an occasionally slow reader. */
 const SLOW_MS_MAX = 2000;
+
+/** How a watch is opened on one interface. Without `from`, its first event is progress. */
+export interface WatchSource {
+  readonly isEtcd: boolean;
+  readonly open: (prefix: string, from: number | undefined) => AsyncIterable<WatchEvent>;
+}
 
 /**
  * An application's long-running watch. The client resumes it on any node that responds, and this class occasionally closes it
@@ -19,9 +24,12 @@ export class Watcher {
   readonly #program: Program;
   readonly #random: SeededRandom;
   readonly #mayBeSlow: () => boolean;
-  #present: Watch | undefined;
+  readonly #watching: MachineWatches;
+  readonly #source: WatchSource;
 
-  constructor(program: Program, mayBeSlow: () => boolean) {
+  constructor(program: Program, watching: MachineWatches, source: WatchSource, mayBeSlow: () => boolean) {
+    this.#watching = watching;
+    this.#source = source;
     this.#mayBeSlow = mayBeSlow;
     this.#program = program;
     this.#random = program.context.random.fork();
@@ -35,23 +43,22 @@ export class Watcher {
     }
   }
 
-  /** Closes the current watch. The next one resumes from its position. */
-  interrupt(): void {
-    this.#present?.close();
-  }
-
   async #watch(): Promise<void> {
     const random = this.#random;
     const program = this.#program;
-    const { watching, calls, host } = program.context;
+    const { calls, host } = program.context;
+    const [watching, { isEtcd, open }] = [this.#watching, this.#source];
     const { prefix } = watching;
     const from = random.isLucky(CHANCE.fromNow) ? undefined : watching.track?.next;
-    const track = watching.begin({ name: program.name, prefix, from, revisionFloor: calls.revisionMax });
-    const options = { prefix, previous: true, progress: true, timeoutMs: TIMEOUT_MS };
+    const track = watching.begin({
+      name: program.name,
+      prefix,
+      from,
+      revisionFloor: calls.revisionMax,
+      isEtcd,
+    });
     try {
-      const watch = program.client.watch(from === undefined ? options : { ...options, from });
-      this.#present = watch;
-      await this.#follow(watch, track);
+      await this.#follow(open(prefix, from), track);
     } catch (thrown) {
       if (!(thrown instanceof KvdError)) throw thrown;
       program.context.count(`watch:${thrown.failure.code}`);
@@ -61,7 +68,7 @@ export class Watcher {
     }
   }
 
-  async #follow(watch: Watch, track: WatchTrack): Promise<void> {
+  async #follow(watch: AsyncIterable<WatchEvent>, track: WatchTrack): Promise<void> {
     const random = this.#random;
     const events = watch[Symbol.asyncIterator]();
     for (;;) {
@@ -71,7 +78,7 @@ export class Watcher {
       this.#program.context.count(`watch:${event.value.kind}`);
       if (this.#mayBeSlow() && random.isLucky(CHANCE.slow))
         await this.#program.context.host.sleep(random.below(SLOW_MS_MAX));
-      if (random.isLucky(CHANCE.again)) return watch.close();
+      if (random.isLucky(CHANCE.again)) return void (await events.return?.());
     }
   }
 }

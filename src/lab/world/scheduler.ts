@@ -1,12 +1,14 @@
 import { assert } from "../../core/base/assert.ts";
 import type { Crypto, Timer } from "../../core/base/seams.ts";
 
+/** Resolves when all pending promise callbacks have run, and with `hasStreams` also all work of Node's streams. */
+type Settle = (hasStreams?: boolean) => Promise<unknown>;
+
 /** The external dependencies of a run in virtual time. */
 export interface SeededRun {
   readonly seed: number;
   readonly crypto: Crypto;
-  /** Resolves after one pass of the real event loop, when all pending promise callbacks have run. */
-  readonly settle: () => Promise<void>;
+  readonly settle: Settle;
 }
 
 /** A scheduled event, which also serves as its timer handle. */
@@ -35,6 +37,8 @@ export class Scheduler {
   #executed = 0;
   #hasPromises = false;
   #failure: unknown;
+  /** Whether some simulated process uses the streams of Node. */
+  hasStreams = false;
 
   /** Fails the run with an error from outside any event, such as a promise rejection. The first error wins. */
   readonly fail = (error: unknown): void => {
@@ -66,15 +70,12 @@ export class Scheduler {
     this.#hasPromises = true;
   }
 
-  /**
-   * Executes everything due until `untilMs`, or until `isDone`. `settle` resolves once all pending promise callbacks
-   * have run.
-   */
-  async run(untilMs: number, settle: () => Promise<void>, isDone = (): boolean => false): Promise<void> {
+  /** Executes everything due until `untilMs`, or until `isDone`. */
+  async run(untilMs: number, settle: Settle, isDone = (): boolean => false): Promise<void> {
     for (;;) {
       while (this.#hasPromises) {
         this.#hasPromises = false;
-        await settle();
+        await settle(this.hasStreams);
       }
       if (this.#failure !== undefined) throw this.#failure;
       if (isDone()) break;

@@ -126,6 +126,8 @@ const CHANGE_CHANCE = 0.25;
 const JOINERS_MAX = 3;
 /** The fraction of seeds in which clients occasionally go idle. */
 const SILENCES_CHANCE = 0.3;
+/** The fraction of the other seeds that have gateways. Their watches and leases would keep a cluster from quiescing. */
+const GATEWAYS_CHANCE = 0.5;
 /** The fraction of encrypted seeds whose cluster version is raised late. That upgrade binds requests to principals. */
 const LATE_UPGRADE_CHANCE = 0.7;
 /** The time of that upgrade, as a fraction of the fault period. */
@@ -195,6 +197,8 @@ export interface SwarmPlan {
   readonly hasLeases: boolean;
   /** Whether clients occasionally go idle until the cluster quiesces. */
   readonly hasSilences: boolean;
+  /** Whether each member has a gateway, and clients also use the HTTP and etcd APIs. */
+  readonly hasGateways: boolean;
   /** Until this time the members act as the oldest release; then all restart as the current one. Usually 0. */
   readonly upgradeAtMs: number;
 }
@@ -254,7 +258,10 @@ export function drawPlan(
     return rates.map((rate) => (faults.includes("drift") ? rate : 1));
   };
   const rates = drawRates(members);
-  const plan: Omit<SwarmPlan, "joiners" | "clockRates" | "electionTimeoutsMs" | "upgradeAtMs" | "waste"> = {
+  const plan: Omit<
+    SwarmPlan,
+    "joiners" | "clockRates" | "electionTimeoutsMs" | "upgradeAtMs" | "waste" | "hasGateways"
+  > = {
     members,
     learners,
     isOneHost: random.isLucky(0.5),
@@ -294,7 +301,8 @@ export function drawPlan(
   const upgradeAtMs = isLate ? faultsForMs * random.pick(UPGRADE_PARTS) : 0;
   const eager = plan.isOneHost ? { bytesMin: 0, afterMs: 0 } : { bytesMin: 100_000, afterMs: 2000 };
   const waste = plan.calmMs === 2000 ? eager : WASTE;
-  return { ...plan, joiners, clockRates, electionTimeoutsMs, upgradeAtMs, waste };
+  const hasGateways = !plan.hasSilences && random.isLucky(GATEWAYS_CHANCE);
+  return { ...plan, joiners, clockRates, electionTimeoutsMs, upgradeAtMs, waste, hasGateways };
 }
 
 export function isIncident(fault: Fault): fault is Incident {

@@ -1,0 +1,84 @@
+import { present } from "../../core/base/assert.ts";
+import { failure, KvdError } from "../../core/base/errors.ts";
+import { STALE } from "../../core/wire/request-messages.ts";
+import { RANGE_DELETE_MS, REQUEST_MS } from "../../gateway/etcd/server/limits.ts";
+import type { EtcdCall } from "../../gateway/etcd/services/service.ts";
+import { decode, encode, type MessageName } from "../../system/etcd-protocol/codec.ts";
+import { EtcdError, isEtcdError, toEtcdError } from "../../system/etcd-protocol/errors.ts";
+import type { MethodName, RequestOf, ResponseOf } from "../../system/etcd-protocol/grpc-client.ts";
+import { METHODS } from "../../system/etcd-protocol/messages.generated.ts";
+import { type ApiCaller, connect, type Terms } from "./connection.ts";
+import type { GatewayProcess } from "./simulated-gateway.ts";
+
+type Handler = (request: unknown, call: EtcdCall) => Promise<object> | AsyncIterable<object>;
+
+/** Runs a request through the real service, and yields its responses. Rejects with a KvdError. */
+export async function* responsesOf<Name extends MethodName>(
+  caller: ApiCaller,
+  name: Name,
+  request: RequestOf<Name>,
+  terms: Terms,
+): AsyncGenerator<ResponseOf<Name>> {
+  const method = present(
+    METHODS.find((one) => `${one.service}.${one.name}` === name),
+    `${name} is a method`,
+  );
+  caller.count(`etcd:${name}`);
+  const replies = connect(caller, terms, async function* (gateway, closed) {
+    const services = gateway.services as Record<string, Record<string, Handler>>;
+    const handle = present(services[method.service]?.[method.name], `${name} is served`);
+    const received = transmitted(method.request, request as object);
+    const call = callOf(gateway, caller, closed);
+    try {
+      const answer = handle(method.streams === "both" ? eachOf([received]) : received, call);
+      for await (const response of answer instanceof Promise ? [answer] : answer)
+        yield transmitted(method.response, response);
+    } catch (error) {
+      if (!(error instanceof EtcdError || error instanceof KvdError)) throw error;
+      yield toEtcdError(error);
+    }
+  });
+  for await (const reply of replies) {
+    if (reply instanceof EtcdError) throw errorOf(reply);
+    yield reply as ResponseOf<Name>;
+  }
+}
+
+/** The message as its receiver sees it. */
+function transmitted(name: MessageName, message: object): object {
+  return decode(name, encode(name, message));
+}
+
+async function* eachOf<Item>(items: readonly Item[]): AsyncGenerator<Item> {
+  yield* items;
+}
+
+function callOf({ port }: GatewayProcess, { host, random }: ApiCaller, signal: AbortSignal): EtcdCall {
+  const source = host.name;
+  const requester = {
+    sender: source,
+    connection: signal,
+    get isOver() {
+      return signal.aborted;
+    },
+  };
+  const options = { timeoutMs: REQUEST_MS, requester, rights: undefined, source };
+  return {
+    rights: undefined,
+    source,
+    port: port.with(options),
+    signal,
+    options,
+    rangeDeleteOptions: { ...options, timeoutMs: RANGE_DELETE_MS },
+    serializable: random.isLucky(0.5) ? port.sequential : STALE,
+    header: (revision) => ({ clusterId: 1n, memberId: 1n, raftTerm: 1, revision }),
+    hold: () => undefined,
+  };
+}
+
+/** Only a timeout leaves the outcome of a write open. */
+function errorOf(error: EtcdError): KvdError {
+  if (isEtcdError(error, "timeout")) return new KvdError(failure("timeout", "unknown", error.message));
+  const code = isEtcdError(error, "leaseNotFound") ? "lease_not_found" : "unavailable";
+  return new KvdError(failure(code, "not_applied", error.message));
+}

@@ -1,0 +1,246 @@
+import type { WatchEvent } from "../../client/replies.ts";
+import { toHex } from "../../core/base/bytes.ts";
+import { hasCode } from "../../core/base/errors.ts";
+import type { Acquired, Listed, Swap, Swapped } from "../oracles/api-answers.ts";
+import { asRefusal } from "../workload/retries.ts";
+import { type Api, CUT_CHANCE, drawTimeoutMs, STREAM_TIMEOUT_MS } from "./api.ts";
+import { type ApiCaller, onlyReply } from "./connection.ts";
+import { eventOf, type JsonChange, type JsonItem, recordOf } from "./http-json.ts";
+import { chunksOf, errorOf, type HttpChunk, type HttpProblem, type HttpRequest } from "./http-requests.ts";
+
+const KEYED_CHANCE = 0.7;
+const ATTEMPTS_MAX = 3;
+const RESUME_MS = 100;
+const POLL_WAITS = ["1ms", "100ms", "2s"] as const;
+const LOCK_WAITS = ["0s", "300ms", "2s"] as const;
+const QUEUES = ["/v1/locks/*", "/v1/elections/*"] as const;
+
+type Response<Body> = HttpChunk & { readonly body: Body };
+
+/** Where a watch resumes: at a revision, or after an event of a stream. */
+interface Position {
+  from: number;
+  lastEventId: string | undefined;
+}
+
+/** A client of the HTTP API, as docs/guides/http.md describes it. */
+export class HttpClient implements Api {
+  readonly name = "http";
+  readonly #caller: ApiCaller;
+
+  constructor(caller: ApiCaller) {
+    this.#caller = caller;
+  }
+
+  async get(key: string): ReturnType<Api["get"]> {
+    const response = await this.#send<JsonItem>(
+      this.#caller.random.isLucky(0.5)
+        ? { route: "GET /v1/kv/*", params: { "*": key } }
+        : { route: "GET /kv/get", query: { key } },
+    );
+    return {
+      record: response.status === 404 ? undefined : recordOf(response.body),
+      revision: revisionOf(response),
+    };
+  }
+
+  async put(key: string, value: Uint8Array): ReturnType<Api["put"]> {
+    const { body } = await this.#write<JsonItem>({
+      route: "PUT /v1/kv/*",
+      params: { "*": key },
+      body: value,
+    });
+    return {
+      kind: "put",
+      revision: body.revision,
+      createRevision: body.create_revision,
+      version: body.version,
+    };
+  }
+
+  async delete(key: string): ReturnType<Api["delete"]> {
+    const response = await this.#write({ route: "DELETE /v1/kv/*", params: { "*": key } });
+    return { kind: "deleted", deleted: response.status === 200, revision: revisionOf(response) };
+  }
+
+  list(prefix: string): Promise<Listed> {
+    return this.#caller.random.pick([this.#listKeys, this.#listPage, this.#listLines]).call(this, prefix);
+  }
+
+  async swap({ guard, puts, deletes, prefix }: Swap): Promise<Swapped> {
+    const range = { op: "range", prefix };
+    const steps = [
+      ...puts.map(([key, value]) => ({ op: "put", key, value })),
+      ...deletes.map((key) => ({ op: "delete", key })),
+      range,
+    ];
+    // biome-ignore lint/suspicious/noThenProperty: the API names its first branch so.
+    const txn = { compare: [guard], then: steps, else: [range] };
+    type Answers = readonly { readonly items?: readonly JsonItem[] }[];
+    const { body } = await this.#write<{ succeeded: boolean; revision: number; answers: Answers }>({
+      route: "POST /v1/txn",
+      body: txn,
+    });
+    return { ...body, items: itemsOf(body.answers.at(-1)?.items ?? []) };
+  }
+
+  async clear(prefix: string): Promise<unknown> {
+    const { body } = await this.#send<{ count: number }>({
+      route: "DELETE /v1/kv",
+      query: { prefix, dry_run: true },
+    });
+    return this.#write({ route: "DELETE /v1/kv", query: { prefix, confirm: body.count } });
+  }
+
+  async *watch(prefix: string, from: number): AsyncGenerator<WatchEvent> {
+    const { random, host } = this.#caller;
+    const position: Position = { from, lastEventId: undefined };
+    const isPolling = random.isLucky(0.5);
+    for (;;) {
+      try {
+        yield* isPolling ? this.#poll(prefix, position) : this.#stream(prefix, position);
+      } catch (thrown) {
+        if (!asRefusal(thrown).failure.retryable) throw thrown;
+        await host.sleep(RESUME_MS);
+      }
+    }
+  }
+
+  grant(id: number, ttlMs: number): Promise<unknown> {
+    return this.#write({ route: "POST /v1/leases", body: { id, ttl: `${ttlMs}ms` } });
+  }
+
+  renew(id: number): Promise<unknown> {
+    return this.#send({ route: "PUT /v1/leases/:id/keepalive", params: { id: `${id}` } });
+  }
+
+  revoke(id: number): Promise<unknown> {
+    return this.#write({ route: "DELETE /v1/leases/:id", params: { id: `${id}` } });
+  }
+
+  async acquire(name: string, leaseId: number): Promise<Acquired> {
+    const { random } = this.#caller;
+    const request = { params: { "*": name }, body: { lease: leaseId, wait: random.pick(LOCK_WAITS) } };
+    const { body } = await this.#send<{ key: string; fencing_token: number; revision: number }>(
+      { ...request, route: `POST ${random.pick(QUEUES)}` },
+      true,
+    );
+    return { name, leaseId, key: body.key, token: body.fencing_token, revision: body.revision };
+  }
+
+  release({ name, leaseId }: Acquired): Promise<unknown> {
+    const route = `DELETE ${this.#caller.random.pick(QUEUES)}` as const;
+    return this.#write({ route, params: { "*": name }, query: { lease: leaseId } });
+  }
+
+  async #listKeys(prefix: string): Promise<Listed> {
+    const { body } = await this.#send<{ keys: string[]; more: boolean; revision: number }>({
+      route: "GET /kv/keys",
+      query: { prefix, consistency: "linearizable" },
+    });
+    return { ...body, items: body.keys.map((key) => ({ key })) };
+  }
+
+  async #listPage(prefix: string): Promise<Listed> {
+    const { body } = await this.#send<{ items: JsonItem[]; more: boolean; revision: number }>({
+      route: "GET /v1/kv",
+      query: { prefix },
+    });
+    return { ...body, items: itemsOf(body.items) };
+  }
+
+  async #listLines(prefix: string): Promise<Listed> {
+    const request = {
+      route: "GET /v1/kv",
+      query: { prefix },
+      headers: { accept: "application/x-ndjson" },
+    } as const;
+    const items: JsonItem[] = [];
+    let revision = 0;
+    for await (const chunk of chunksOf(this.#caller, request, {
+      timeoutMs: drawTimeoutMs(this.#caller.random),
+    })) {
+      revision = revisionOf(checked(chunk));
+      for (const line of chunk.text.split("\n").filter((one) => one !== "")) {
+        const item: JsonItem | { readonly error: HttpProblem } = JSON.parse(line);
+        if ("error" in item) throw errorOf(item.error);
+        items.push(item);
+      }
+    }
+    return { items: itemsOf(items), more: false, revision };
+  }
+
+  async *#poll(prefix: string, position: Position): AsyncGenerator<WatchEvent> {
+    const query = { prefix, prev: true, from: position.from, wait: this.#caller.random.pick(POLL_WAITS) };
+    const chunks = chunksOf(
+      this.#caller,
+      { route: "GET /v1/watch", query },
+      { timeoutMs: STREAM_TIMEOUT_MS },
+    );
+    const { events, next }: { events: JsonChange[]; next: number } = JSON.parse(
+      checked(await onlyReply(chunks)).text,
+    );
+    this.#caller.count("situation:long-poll");
+    for (const [at, change] of events.entries())
+      yield eventOf(change, events[at + 1]?.revision !== change.revision);
+    yield { kind: "progress", revision: next - 1 };
+    position.from = next;
+    if (events.length === 0) await this.#caller.host.sleep(RESUME_MS);
+  }
+
+  /** Like `EventSource`, it repeats its first request with the ID of the last event. */
+  async *#stream(prefix: string, position: Position): AsyncGenerator<WatchEvent> {
+    const { random, count } = this.#caller;
+    const { from, lastEventId } = position;
+    const headers = { accept: "text/event-stream", ...(lastEventId && { "last-event-id": lastEventId }) };
+    const request = { route: "GET /v1/watch", query: { prefix, prev: true, from }, headers } as const;
+    if (lastEventId?.includes(".")) count("situation:stream-resumed-inside-revision");
+    for await (const chunk of chunksOf(this.#caller, request, { timeoutMs: STREAM_TIMEOUT_MS })) {
+      const field = (name: string): string =>
+        new RegExp(`^${name}: (.*)$`, "m").exec(checked(chunk).text)?.[1] ?? "";
+      const [kind, id, data] = [field("event"), field("id"), JSON.parse(field("data"))];
+      if (kind === "reset") throw errorOf(data);
+      yield kind === "progress" ? { kind, revision: data.revision } : eventOf(data, !id.includes("."));
+      position.lastEventId = id;
+      if (random.isLucky(CUT_CHANCE)) return;
+    }
+  }
+
+  /** Most writes have an `Idempotency-Key`, and are repeated while their outcome is unknown. */
+  async #write<Body>(request: HttpRequest): Promise<Response<Body>> {
+    const { random, count } = this.#caller;
+    if (!random.isLucky(KEYED_CHANCE)) return this.#send(request);
+    const keyed = { ...request, headers: { "idempotency-key": toHex(random.bytes(8)) } };
+    for (let attempt = 1; ; attempt++) {
+      try {
+        const response = await this.#send<Body>(keyed, true);
+        if ("Idempotency-Replayed" in response.headers) count("situation:keyed-write-replayed");
+        return response;
+      } catch (thrown) {
+        if (asRefusal(thrown).failure.outcome !== "unknown" || attempt === ATTEMPTS_MAX) throw thrown;
+        if (hasCode(thrown, "result_too_large")) throw thrown;
+      }
+    }
+  }
+
+  async #send<Body>(request: HttpRequest, mayBeLate = false): Promise<Response<Body>> {
+    const terms = { timeoutMs: drawTimeoutMs(this.#caller.random), mayBeLate };
+    const response = await onlyReply(chunksOf(this.#caller, request, terms));
+    return { ...checked(response), body: JSON.parse(response.text) };
+  }
+}
+
+/** Throws if the response is an error. An absent key is none. */
+function checked(response: HttpChunk): HttpChunk {
+  if (response.status < 400 || (response.status === 404 && "Kvd-Revision" in response.headers))
+    return response;
+  throw errorOf(JSON.parse(response.text));
+}
+
+function revisionOf({ headers }: HttpChunk): number {
+  return Number(headers["Kvd-Revision"]);
+}
+
+function itemsOf(items: readonly JsonItem[]): Listed["items"] {
+  return items.map((item) => ({ key: item.key, record: recordOf(item) }));
+}

@@ -1,0 +1,111 @@
+import { prefixEnd } from "../../core/base/bytes.ts";
+import type { KeyRecord } from "../../core/kv/key-record.ts";
+import { keyText, textBytes } from "../../core/kv/key-text.ts";
+import { equalRecords, type Model } from "./reference/model.ts";
+import { ShownPast } from "./reference/shown-past.ts";
+import { demand } from "./violation.ts";
+
+/** The keys under a prefix, as one response or several pages show them. A list of keys has no records. */
+export interface Listed {
+  readonly items: readonly { readonly key: string; readonly record?: KeyRecord }[];
+  readonly more: boolean;
+  readonly revision: number;
+  readonly count?: number;
+}
+
+/** A transaction that writes if a key was last changed at a revision, and then reads a prefix in either case. */
+export interface Swap {
+  readonly guard: { readonly key: string; readonly revision: number };
+  readonly puts: readonly (readonly [key: string, value: string])[];
+  readonly deletes: readonly string[];
+  readonly prefix: string;
+}
+
+export interface Swapped extends Pick<Listed, "items" | "revision"> {
+  readonly succeeded: boolean;
+}
+
+/** A lock or a leadership that a client was told it has. */
+export interface Acquired {
+  readonly name: string;
+  readonly leaseId: number;
+  readonly key: string;
+  /** Undefined if the API does not report it. */
+  readonly token: number | undefined;
+  readonly revision: number;
+}
+
+/** Compares the responses that a gateway puts together from several requests with the model. `who` names the client. */
+export class ApiAnswers {
+  readonly #model: Model;
+  readonly #past: ShownPast;
+
+  constructor(model: Model) {
+    this.#model = model;
+    this.#past = new ShownPast(model);
+  }
+
+  checkList(who: string, prefix: string, { items, more, revision, count }: Listed): void {
+    const right = this.#under(prefix, revision);
+    const isRight = ({ key, record }: Listed["items"][number], at: number): boolean =>
+      key === right[at]?.key && (record === undefined || equalRecords(record, right[at].record));
+    demand(
+      items.every(isRight) &&
+        items.length < right.length === more &&
+        (count ?? right.length) === right.length,
+      "I22 a list shows one revision",
+      () => `${who} got ${keysOf(items)} at revision ${revision}; expected ${keysOf(right)}`,
+    );
+  }
+
+  checkSwap(who: string, { guard, puts, deletes, prefix }: Swap, swapped: Swapped): void {
+    const { succeeded, revision } = swapped;
+    this.checkList(who, prefix, { ...swapped, more: false });
+    const guarded = this.#past.recordAt(guard.key, succeeded ? revision - 1 : revision)?.modRevision ?? 0;
+    const isWritten =
+      puts.every(
+        ([key, value]) =>
+          keyText(this.#model.changeOf(key, revision)?.record?.value ?? new Uint8Array()) === value,
+      ) && deletes.every((key) => this.#past.recordAt(key, revision) === undefined);
+    demand(
+      succeeded === (guarded === guard.revision) && succeeded === isWritten,
+      "I20 an answer matches its execution",
+      () =>
+        `${who} was told that its transaction ${succeeded ? "succeeded" : "failed"} at revision ${revision}`,
+    );
+  }
+
+  /** Checks that the contender was the oldest at the reported revision. */
+  checkAcquired(who: string, { name, key, token, revision }: Acquired): void {
+    const [first] = this.#under(`${name}/`, revision).sort(
+      (one, other) => one.record.createRevision - other.record.createRevision,
+    );
+    demand(
+      first?.key === key && (token ?? first.record.createRevision) === first.record.createRevision,
+      "a lock has one holder",
+      () => `${who} got ${key} at revision ${revision}, where the holder is ${first?.key}`,
+    );
+  }
+
+  /** Call before the holder releases. Only the end of its lease may have taken the lock away. */
+  checkHeld(who: string, { key, leaseId, revision }: Acquired): void {
+    const { watermark } = this.#model;
+    const expiresMs = this.#model.leasesAt(watermark).get(leaseId)?.expiresMs ?? 0;
+    demand(
+      expiresMs <= this.#model.metaAt(watermark).timeMs ||
+        this.#model.recordAt(key, watermark)?.createRevision ===
+          this.#past.recordAt(key, revision)?.createRevision,
+      "a lock lasts until it is released or its lease ends",
+      () => `${who} has lost ${key}, which it held at revision ${revision}`,
+    );
+  }
+
+  #under(prefix: string, revision: number): { key: string; record: KeyRecord }[] {
+    const end = prefixEnd(textBytes(prefix));
+    return this.#past.between(prefix, end && keyText(end), revision);
+  }
+}
+
+function keysOf(items: Listed["items"]): string {
+  return `[${items.map(({ key, record }) => (record ? `${key}@${record.modRevision}` : key)).join(" ")}]`;
+}
