@@ -4,6 +4,7 @@ import { BACKUP_MUTANTS } from "./backup-mutants.ts";
 import { CREDENTIAL_MUTANTS } from "./credential-mutants.ts";
 import { ETCD_API_MUTANTS } from "./etcd-api-mutants.ts";
 import { FILE_TRUST_MUTANTS } from "./file-trust-mutants.ts";
+import { HTTP_MUTANTS } from "./http-mutants.ts";
 import { JOURNAL_MUTANTS } from "./journal-mutants.ts";
 import { LEADING_MUTANTS } from "./leading-mutants.ts";
 import { LINK_MUTANTS } from "./link-mutants.ts";
@@ -37,6 +38,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...FILE_TRUST_MUTANTS,
   ...AUDIT_MUTANTS,
   ...ANSWER_MUTANTS,
+  ...HTTP_MUTANTS,
   ...ETCD_API_MUTANTS,
   ...CREDENTIAL_MUTANTS,
   ...LOCK_MUTANTS,

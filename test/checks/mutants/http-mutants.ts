@@ -1,0 +1,108 @@
+import type { Client } from "../../../src/client/client.ts";
+import * as claims from "../../../src/client/locks/claims.ts";
+import * as consistent from "../../../src/client/past/consistent-pages.ts";
+import type { WatchEvent } from "../../../src/client/replies.ts";
+import { Watch } from "../../../src/client/watches/watch.ts";
+import * as polls from "../../../src/client/watches/watch-poll.ts";
+import * as eventIds from "../../../src/gateway/http-api/v1/event-ids.ts";
+import { override } from "../../framework/override.ts";
+import { type Mutant, SWARM } from "./mutant.ts";
+
+/** Returns the events after which a page has ended inside their revision. */
+function pageEnds(): WeakSet<WatchEvent> {
+  const ends = new WeakSet<WatchEvent>();
+  override(polls, "eventsOf", (eventsOf) => (items, next) => {
+    const events = eventsOf(items, next);
+    const last = events.at(-1);
+    if (last !== undefined && last.kind !== "progress" && !last.endsRevision) ends.add(last);
+    return events;
+  });
+  return ends;
+}
+
+/** Faults in what the HTTP routes add to the library. All but the first need a page to end early. */
+export const HTTP_MUTANTS: readonly Mutant[] = [
+  {
+    name: "abandoned-request-frees-lock",
+    breaks: "an abandoned request removes its queue entry, although a retry has taken it over",
+    invariants: [],
+    detectors: [SWARM],
+    apply() {
+      override(claims, "claimPlace", (claimPlace) => (wanted, options, queue, requests) => {
+        const remove: typeof requests.remove = (key, { ifRevision: _, ...always }) =>
+          requests.remove(key, always);
+        return claimPlace(wanted, options, queue, Object.create(requests, { remove: { value: remove } }));
+      });
+    },
+  },
+  {
+    name: "event-ids-count-on",
+    breaks:
+      "after a revision that spans pages, the count in an event ID includes its changes, so a reconnect skips some",
+    invariants: [22],
+    detectors: [SWARM],
+    apply() {
+      const ends = pageEnds();
+      override(
+        eventIds,
+        "eventsWithIds",
+        (eventsWithIds) =>
+          async function* (watch, start) {
+            let split = 0;
+            for await (const { event, id } of eventsWithIds(watch, start)) {
+              const surplus = split > 0 && split < event.revision ? 1 : 0;
+              if (ends.has(event)) split = event.revision;
+              yield { event, id: () => id().replace(/(?<=\.)\d+$/, (count) => `${Number(count) + surplus}`) };
+            }
+          },
+      );
+    },
+  },
+  {
+    name: "long-poll-ends-inside-revision",
+    breaks: "a long poll takes the end of a page for that of a revision, so the next poll repeats changes",
+    invariants: [22],
+    detectors: [SWARM],
+    apply() {
+      const ends = pageEnds();
+      const betweenPages = new WeakSet<Watch>();
+      override(
+        Watch,
+        "isMidRevision",
+        (isMidRevision) => (watch) => !betweenPages.has(watch) && isMidRevision(watch),
+      );
+      override(
+        eventIds,
+        "eventsWithIds",
+        (eventsWithIds) =>
+          async function* (watch, start) {
+            for await (const { event, id } of eventsWithIds(watch, start)) {
+              yield { event, id };
+              if (!ends.has(event)) continue;
+              betweenPages.add(watch);
+              yield { event: { kind: "progress", revision: event.revision - 1 }, id };
+              betweenPages.delete(watch);
+            }
+          },
+      );
+    },
+  },
+  {
+    name: "list-joins-current-pages",
+    breaks:
+      "each page of a key list is read at the current revision, so the list can show half a transaction",
+    invariants: [22],
+    detectors: [SWARM],
+    apply() {
+      override(
+        consistent,
+        "consistentPages",
+        () =>
+          async function* (client, options) {
+            yield* (client as Client).pages(options);
+            return undefined;
+          },
+      );
+    },
+  },
+];
