@@ -27,7 +27,8 @@ export interface Api {
   get(key: string): Promise<{ readonly record: KeyRecord | undefined; readonly revision: number }>;
   put(key: string, value: Uint8Array): Promise<Extract<Outcome, { kind: "put" }>>;
   delete(key: string): Promise<Extract<Outcome, { kind: "deleted" }>>;
-  list(prefix: string): Promise<Listed>;
+  /** With `seen`, it may use a weaker consistency level, if that is sure to include this revision. */
+  list(prefix: string, seen?: number): Promise<Listed>;
   swap(swap: Swap): Promise<Swapped>;
   /** Deletes all keys with the prefix. */
   clear(prefix: string): Promise<unknown>;
@@ -39,4 +40,6 @@ export interface Api {
   /** One attempt, as a lock or as an election. */
   acquire(name: string, leaseId: number): Promise<Acquired>;
   release(acquired: Acquired): Promise<unknown>;
+  /** Yields the fencing token of each holder that one stream reports. */
+  observe(name: string): AsyncIterable<number>;
 }

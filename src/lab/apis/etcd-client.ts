@@ -48,9 +48,12 @@ export class EtcdClient implements Api {
   }
 
   /** Like Kubernetes, it reads the later pages at the revision of the first. */
-  async list(prefix: string): Promise<Listed> {
-    const range = { ...rangeOf(prefix), limit: this.#caller.random.pick(LIST_LIMITS) };
-    let page = await this.#send("KV.Range", range);
+  async list(prefix: string, seen?: number): Promise<Listed> {
+    const { random } = this.#caller;
+    const range = { ...rangeOf(prefix), limit: random.pick(LIST_LIMITS) };
+    const serializable = seen !== undefined && random.isLucky(0.5);
+    let page = await this.#send("KV.Range", { ...range, serializable });
+    if (serializable && revisionOf(page) < seen) return this.list(prefix);
     const [revision, kvs] = [revisionOf(page), [...page.kvs]];
     const { count } = page;
     while (page.more) {
@@ -129,19 +132,45 @@ export class EtcdClient implements Api {
     });
   }
 
-  async *#stream(prefix: string, startRevision: number): AsyncGenerator<WatchEvent> {
-    const createRequest = { ...rangeOf(prefix), startRevision, prevKv: true, progressNotify: true };
+  async *observe(name: string): AsyncGenerator<number> {
     const terms = { timeoutMs: STREAM_TIMEOUT_MS };
+    for await (const { kv } of responsesOf(
+      this.#caller,
+      "Election.Observe",
+      { name: textBytes(name) },
+      terms,
+    ))
+      yield present(kv, "a leader has a key").createRevision;
+  }
+
+  async *#stream(prefix: string, startRevision: number): AsyncGenerator<WatchEvent> {
+    const createRequest = {
+      ...rangeOf(prefix),
+      startRevision,
+      prevKv: true,
+      progressNotify: true,
+      fragment: true,
+    };
+    // Kubernetes asks for progress to serve consistent lists from its cache.
+    const asksForProgress = this.#caller.random.isLucky(0.5);
+    const terms = {
+      timeoutMs: STREAM_TIMEOUT_MS,
+      ...(asksForProgress && { repeated: { progressRequest: {} } }),
+    };
+    let events: readonly Event[] = [];
     for await (const response of responsesOf(this.#caller, "Watch.Watch", { createRequest }, terms)) {
-      const { events, created, canceled, compactRevision, cancelReason } = response;
+      const { created, canceled, compactRevision, cancelReason } = response;
       demand(
         !canceled || compactRevision > 0,
         "I22 only compacted revisions are refused",
         () => cancelReason,
       );
       if (canceled) throw new KvdError(compacted(startRevision, compactRevision));
+      events = [...events, ...response.events];
+      if (response.fragment) continue;
       if (!created && events.length === 0) yield { kind: "progress", revision: revisionOf(response) };
       for (const [at, event] of events.entries()) yield eventOf(event, events[at + 1]);
+      events = [];
       if (this.#caller.random.isLucky(CUT_CHANCE)) return;
     }
   }
@@ -175,7 +204,7 @@ function itemsOf(kvs: readonly KeyValue[]): Listed["items"] {
   return kvs.map((kv) => ({ key: keyText(kv.key), record: recordOf(kv) }));
 }
 
-/** A response has whole revisions. */
+/** A response, with its fragments, has whole revisions. */
 function eventOf({ type, kv, prevKv }: Event, next: Event | undefined): WatchEvent {
   const changed = present(kv, "an event has a key");
   const common = {

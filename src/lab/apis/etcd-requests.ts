@@ -1,5 +1,6 @@
 import { present } from "../../core/base/assert.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
+import { pause } from "../../core/calls/pause.ts";
 import { STALE } from "../../core/wire/request-messages.ts";
 import { RANGE_DELETE_MS, REQUEST_MS } from "../../gateway/etcd/server/limits.ts";
 import type { EtcdCall } from "../../gateway/etcd/services/service.ts";
@@ -10,14 +11,16 @@ import { METHODS } from "../../system/etcd-protocol/messages.generated.ts";
 import { type ApiCaller, connect, type Terms } from "./connection.ts";
 import type { GatewayProcess } from "./simulated-gateway.ts";
 
+const REPEAT_MS = 500;
+
 type Handler = (request: unknown, call: EtcdCall) => Promise<object> | AsyncIterable<object>;
 
-/** Runs a request through the real service, and yields its responses. Rejects with a KvdError. */
+/** Runs a request through the real service, and yields its responses. On a stream, `repeated` follows it now and then. Rejects with a KvdError. */
 export async function* responsesOf<Name extends MethodName>(
   caller: ApiCaller,
   name: Name,
   request: RequestOf<Name>,
-  terms: Terms,
+  terms: Terms & { readonly repeated?: RequestOf<Name> },
 ): AsyncGenerator<ResponseOf<Name>> {
   const method = present(
     METHODS.find((one) => `${one.service}.${one.name}` === name),
@@ -29,8 +32,15 @@ export async function* responsesOf<Name extends MethodName>(
     const handle = present(services[method.service]?.[method.name], `${name} is served`);
     const received = transmitted(method.request, request as object);
     const call = callOf(gateway, caller, closed);
+    async function* requests(): AsyncGenerator<object> {
+      yield received;
+      while (terms.repeated !== undefined && !closed.aborted) {
+        await pause(gateway.timers, REPEAT_MS, closed);
+        yield transmitted(method.request, terms.repeated as object);
+      }
+    }
     try {
-      const answer = handle(method.streams === "both" ? eachOf([received]) : received, call);
+      const answer = handle(method.streams === "both" ? requests() : received, call);
       for await (const response of answer instanceof Promise ? [answer] : answer)
         yield transmitted(method.response, response);
     } catch (error) {
@@ -47,10 +57,6 @@ export async function* responsesOf<Name extends MethodName>(
 /** The message as its receiver sees it. */
 function transmitted(name: MessageName, message: object): object {
   return decode(name, encode(name, message));
-}
-
-async function* eachOf<Item>(items: readonly Item[]): AsyncGenerator<Item> {
-  yield* items;
 }
 
 function callOf({ port }: GatewayProcess, { host, random }: ApiCaller, signal: AbortSignal): EtcdCall {

@@ -13,8 +13,10 @@ const ATTEMPTS_MAX = 3;
 const RESUME_MS = 100;
 const POLL_WAITS = ["1ms", "100ms", "2s"] as const;
 const LOCK_WAITS = ["0s", "300ms", "2s"] as const;
+const CONSISTENCIES = ["linearizable", "sequential", "stale"] as const;
 const QUEUES = ["/v1/locks/*", "/v1/elections/*"] as const;
 
+type ListRequest = Pick<HttpRequest, "query" | "headers">;
 type Response<Body> = HttpChunk & { readonly body: Body };
 
 /** Where a watch resumes: at a revision, or after an event of a stream. */
@@ -63,8 +65,13 @@ export class HttpClient implements Api {
     return { kind: "deleted", deleted: response.status === 200, revision: revisionOf(response) };
   }
 
-  list(prefix: string): Promise<Listed> {
-    return this.#caller.random.pick([this.#listKeys, this.#listPage, this.#listLines]).call(this, prefix);
+  list(prefix: string, seen?: number): Promise<Listed> {
+    const { random } = this.#caller;
+    const consistency = seen === undefined ? "linearizable" : random.pick(CONSISTENCIES);
+    const headers = consistency === "linearizable" ? {} : { "kvd-min-revision": `${seen}` };
+    return random
+      .pick([this.#listKeys, this.#listPage, this.#listLines])
+      .call(this, { query: { prefix, consistency }, headers });
   }
 
   async swap({ guard, puts, deletes, prefix }: Swap): Promise<Swapped> {
@@ -133,28 +140,38 @@ export class HttpClient implements Api {
     return this.#write({ route, params: { "*": name }, query: { lease: leaseId } });
   }
 
-  async #listKeys(prefix: string): Promise<Listed> {
+  async *observe(name: string): AsyncGenerator<number> {
+    const request = { params: { "*": name }, headers: { accept: "text/event-stream" } };
+    const route = `GET ${this.#caller.random.pick(QUEUES)}` as const;
+    for await (const chunk of chunksOf(
+      this.#caller,
+      { ...request, route },
+      { timeoutMs: STREAM_TIMEOUT_MS },
+    )) {
+      const { data } = serverEventOf(chunk);
+      if (data.held) yield data.fencing_token;
+    }
+  }
+
+  async #listKeys(asked: ListRequest): Promise<Listed> {
     const { body } = await this.#send<{ keys: string[]; more: boolean; revision: number }>({
       route: "GET /kv/keys",
-      query: { prefix, consistency: "linearizable" },
+      ...asked,
     });
     return { ...body, items: body.keys.map((key) => ({ key })) };
   }
 
-  async #listPage(prefix: string): Promise<Listed> {
+  async #listPage(asked: ListRequest): Promise<Listed> {
     const { body } = await this.#send<{ items: JsonItem[]; more: boolean; revision: number }>({
       route: "GET /v1/kv",
-      query: { prefix },
+      ...asked,
     });
     return { ...body, items: itemsOf(body.items) };
   }
 
-  async #listLines(prefix: string): Promise<Listed> {
-    const request = {
-      route: "GET /v1/kv",
-      query: { prefix },
-      headers: { accept: "application/x-ndjson" },
-    } as const;
+  async #listLines(asked: ListRequest): Promise<Listed> {
+    const headers = { ...asked.headers, accept: "application/x-ndjson" };
+    const request = { ...asked, route: "GET /v1/kv", headers } as const;
     const items: JsonItem[] = [];
     let revision = 0;
     for await (const chunk of chunksOf(this.#caller, request, {
@@ -196,10 +213,7 @@ export class HttpClient implements Api {
     const request = { route: "GET /v1/watch", query: { prefix, prev: true, from }, headers } as const;
     if (lastEventId?.includes(".")) count("situation:stream-resumed-inside-revision");
     for await (const chunk of chunksOf(this.#caller, request, { timeoutMs: STREAM_TIMEOUT_MS })) {
-      const field = (name: string): string =>
-        new RegExp(`^${name}: (.*)$`, "m").exec(checked(chunk).text)?.[1] ?? "";
-      const [kind, id, data] = [field("event"), field("id"), JSON.parse(field("data"))];
-      if (kind === "reset") throw errorOf(data);
+      const { kind, id, data } = serverEventOf(chunk);
       yield kind === "progress" ? { kind, revision: data.revision } : eventOf(data, !id.includes("."));
       position.lastEventId = id;
       if (random.isLucky(CUT_CHANCE)) return;
@@ -235,6 +249,15 @@ function checked(response: HttpChunk): HttpChunk {
   if (response.status < 400 || (response.status === 404 && "Kvd-Revision" in response.headers))
     return response;
   throw errorOf(JSON.parse(response.text));
+}
+
+/** Throws the error of a `reset` event. */
+function serverEventOf(chunk: HttpChunk) {
+  const field = (name: string): string =>
+    new RegExp(`^${name}: (.*)$`, "m").exec(checked(chunk).text)?.[1] ?? "";
+  const event = { kind: field("event"), id: field("id"), data: JSON.parse(field("data")) };
+  if (event.kind === "reset") throw errorOf(event.data);
+  return event;
 }
 
 function revisionOf({ headers }: HttpChunk): number {

@@ -100,6 +100,38 @@ export class ApiAnswers {
     );
   }
 
+  /** Checks two consecutive reports of an observer. Only if `maySkip`, or after a compaction, may it miss the holders between them. */
+  checkSuccession(
+    who: string,
+    name: string,
+    [earlier, token]: readonly [number | undefined, number],
+    maySkip: boolean,
+  ): void {
+    const holders = this.#holdersOf(name);
+    const [from, to] = [holders.indexOf(earlier ?? token), holders.indexOf(token)];
+    const isCompacted = this.#model.metaAt(this.#model.watermark).compacted >= (earlier ?? token);
+    demand(
+      from >= 0 && from <= to && (to <= from + 1 || maySkip || isCompacted),
+      "an observer sees the holders in order",
+      () =>
+        `${who} saw the token ${token} after ${earlier}, but the holders of ${name} had ${holders.join(" ")}`,
+    );
+  }
+
+  /** The fencing tokens of all holders so far. */
+  #holdersOf(name: string): readonly number[] {
+    const queue = new Map<string, number>();
+    const holders = new Set<number>();
+    for (let place = 0; ; place++) {
+      const { key, change } = this.#model.changeAt(place) ?? {};
+      if (key === undefined || change === undefined) return [...holders];
+      if (change.record === undefined) queue.delete(key);
+      else if (key.startsWith(`${name}/`)) queue.set(key, change.record.createRevision);
+      if (queue.size > 0 && this.#model.changeAt(place + 1)?.change.revision !== change.revision)
+        holders.add(Math.min(...queue.values()));
+    }
+  }
+
   #under(prefix: string, revision: number): { key: string; record: KeyRecord }[] {
     const end = prefixEnd(textBytes(prefix));
     return this.#past.between(prefix, end && keyText(end), revision);

@@ -102,6 +102,21 @@ export class ApiWork {
     }
   }
 
+  /** Follows the holders of the lock until the stream ends. Like etcd, the etcd API may skip a brief one. */
+  async observe(): Promise<void> {
+    const { name } = this.#api;
+    let earlier: number | undefined;
+    for await (const token of this.#api.observe(`lock/${name}`)) {
+      this.#program.context.apiAnswers.checkSuccession(
+        this.#who,
+        `lock/${name}`,
+        [earlier, token],
+        name === "etcd",
+      );
+      earlier = token;
+    }
+  }
+
   async #acquire(leaseId: number, goesOn: () => boolean): Promise<Acquired> {
     const { name } = this.#api;
     const acquired = await this.#repeated(() => this.#api.acquire(`lock/${name}`, leaseId), goesOn);
@@ -122,7 +137,7 @@ export class ApiWork {
   }
 
   async #list(): Promise<Listed> {
-    const listed = await this.#linearizable(() => this.#api.list(TABLE_PREFIX));
+    const listed = await this.#fresh((floor) => this.#api.list(TABLE_PREFIX, floor));
     this.#program.context.apiAnswers.checkList(this.#who, TABLE_PREFIX, listed);
     return listed;
   }
@@ -140,15 +155,16 @@ export class ApiWork {
       (one) => [one, value] as const,
     );
     const swap = { guard, puts, deletes, prefix: TABLE_PREFIX };
-    apiAnswers.checkSwap(this.#who, swap, await this.#linearizable(() => this.#api.swap(swap)));
+    apiAnswers.checkSwap(this.#who, swap, await this.#fresh(() => this.#api.swap(swap)));
   }
 
-  async #linearizable<Answer extends { readonly revision: number }>(
-    request: () => Promise<Answer>,
+  /** Checks that the answer includes every revision that a client had seen before. */
+  async #fresh<Answer extends { readonly revision: number }>(
+    request: (floor: number) => Promise<Answer>,
   ): Promise<Answer> {
     const { calls } = this.#program.context;
     const floor = calls.revisionMax;
-    const answer = await request();
+    const answer = await request(floor);
     demand(
       answer.revision >= floor,
       "revisions follow real-time order",

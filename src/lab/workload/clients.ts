@@ -200,6 +200,7 @@ export class Clients {
       for (const [api, worker] of machine.apiWorkers) {
         this.#await(machine, session.useApi(api, worker));
         this.#await(machine, session.contend(api, worker));
+        if (machine.index === 0) session.observe(api, worker).catch(this.#options.scheduler.fail);
         // A lock needs two contenders.
         if (workload.clients === 1) this.#await(machine, session.contend(api, worker));
       }

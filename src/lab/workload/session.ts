@@ -187,6 +187,15 @@ export class Session {
     }
   }
 
+  /** Observes the lock of an API until `stop`. */
+  async observe(api: ApiName, worker: string): Promise<void> {
+    const { random, host } = this.#program.context;
+    while (!this.#isStopping) {
+      await host.sleep(random.below(API_PAUSE_MS_MAX));
+      await this.#workOn(api, worker).observe().catch(asRefusal);
+    }
+  }
+
   /** Makes a put that must succeed, and a read that must see it. */
   async confirmService(worker: string): Promise<void> {
     const { keys, random, host } = this.#program.context;
