@@ -2,6 +2,7 @@ import { Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Client } from "../../client/client.ts";
 import type { ReadLevel, ReadOptions, RequestOptions } from "../../client/options.ts";
+import { BOUNDS, type Bounds } from "../../core/base/bounds.ts";
 import { toHex } from "../../core/base/bytes.ts";
 import type { Clock, Crypto, Timers } from "../../core/base/seams.ts";
 import type { KeyAccess } from "../../core/kv/access/key-access.ts";
@@ -41,6 +42,8 @@ export interface RequestScope {
   readonly crypto: Pick<Crypto, "sha256">;
   readonly timers: Timers;
   readonly clock: Clock;
+  /** BOUNDS by default. */
+  readonly bounds?: Bounds;
   readonly pause: Body["pause"];
 }
 
@@ -185,6 +188,7 @@ function contextOf(input: Input, request: Request, scope: RequestScope): Context
     source: request.ip,
     clock: scope.clock,
     timers: scope.timers,
+    bounds: scope.bounds ?? BOUNDS,
     timing,
     // A change that has begun continues after its caller disconnects: aborting it would only make its outcome unknown.
     change: common,

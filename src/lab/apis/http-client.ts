@@ -158,7 +158,7 @@ export class HttpClient implements Api {
       route: "GET /kv/keys",
       ...asked,
     });
-    return { ...body, items: body.keys.map((key) => ({ key })) };
+    return { items: body.keys.map((key) => ({ key })), more: body.more, revision: body.revision };
   }
 
   async #listPage(asked: ListRequest): Promise<Listed> {
@@ -166,7 +166,7 @@ export class HttpClient implements Api {
       route: "GET /v1/kv",
       ...asked,
     });
-    return { ...body, items: itemsOf(body.items) };
+    return { items: itemsOf(body.items), more: body.more, revision: body.revision };
   }
 
   async #listLines(asked: ListRequest): Promise<Listed> {

@@ -1,4 +1,5 @@
 import type { Client } from "../../client/client.ts";
+import type { Bounds } from "../../core/base/bounds.ts";
 import { concatBytes, EMPTY_BYTES } from "../../core/base/bytes.ts";
 import type { Address, Crypto, MessageStream } from "../../core/base/seams.ts";
 import { decodeCall, decodeNodeMessage, isCall, RIGHTS_CHANGED } from "../../core/wire/port-codec.ts";
@@ -24,6 +25,7 @@ export interface GatewayOptions extends Pick<WorldContext, "scheduler" | "random
   /** The address of its node. */
   readonly address: Address;
   readonly crypto: Crypto;
+  readonly bounds: Bounds;
   /** Sees what the gateway asks of its node, as it sees the requests of a client. */
   readonly listener: ClientListener;
 }
@@ -32,6 +34,7 @@ export interface GatewayOptions extends Pick<WorldContext, "scheduler" | "random
 export interface GatewayProcess extends EtcdApi {
   readonly client: Client;
   readonly crypto: Crypto;
+  readonly bounds: Bounds;
   readonly services: Services;
   /** Resets each open connection when the process ends. */
   readonly resets: Set<() => void>;
@@ -68,14 +71,14 @@ export class SimulatedGateway implements ClientProgram {
   start(): void {
     const node = this.#node;
     if (node === undefined || this.host.state !== "down") return;
-    const { address, crypto, random } = this.#options;
+    const { address, crypto, random, bounds } = this.#options;
     const { host } = this;
     host.start(() => {
-      const seams = { clock: host, timers: host, random: random.fork(), crypto };
+      const seams = { clock: host, timers: host, random: random.fork(), crypto, bounds };
       const stream = new CallStream(this.#connect(node.host, node.end), seams);
       const api = { port: new NodePort(stream), clock: host, timers: host };
       const services = {
-        KV: kvService(TXN_OPERATIONS_MAX),
+        KV: kvService(TXN_OPERATIONS_MAX, bounds),
         Lease: leaseService(),
         Watch: watchService(api),
         Lock: lockService(api),
@@ -85,6 +88,7 @@ export class SimulatedGateway implements ClientProgram {
         ...api,
         client: libraryOn(stream, address, seams),
         crypto,
+        bounds,
         services,
         resets: new Set(),
       };

@@ -2,6 +2,7 @@ import { unreachable } from "../../core/base/assert.ts";
 import { CLUSTER_0_5 } from "../../core/base/cluster-version.ts";
 import type { Failure } from "../../core/base/errors.ts";
 import type { Slot } from "../../core/base/ids.ts";
+import { LEASES_PAGE_MAX } from "../../core/base/limits.ts";
 import type { RequestId } from "../../core/calls/request-id.ts";
 import { isPrincipalRow } from "../../core/kv/access/principals.ts";
 import type { Batch, Command } from "../../core/kv/command.ts";
@@ -19,7 +20,13 @@ import type { Consistency, ReadLevel, Request } from "../../core/wire/request-me
 import { Changes } from "./changes.ts";
 import type { ClientListener, SentRequest } from "./client-tap.ts";
 import { equalData } from "./equal-data.ts";
-import { checkDifferences, checkHistory, checkPastRefusal, revisionShownAt } from "./past-answers.ts";
+import {
+  checkDifferences,
+  checkHistory,
+  checkPastRefusal,
+  checkWatchPage,
+  revisionShownAt,
+} from "./past-answers.ts";
 import { equalRecords, type Model } from "./reference/model.ts";
 import { ShownPast } from "./reference/shown-past.ts";
 import type { StaleBounds } from "./stale-bounds.ts";
@@ -44,10 +51,12 @@ export class Answers implements ClientListener {
   readonly #model: Model;
   readonly #past: ShownPast;
   readonly #bounds: StaleBounds;
+  readonly #pageLeasesMax: number;
   readonly compactions: Changes["compactions"];
   readonly #changes: Changes;
 
-  constructor(model: Model, bounds: StaleBounds) {
+  constructor(model: Model, bounds: StaleBounds, pageLeasesMax = LEASES_PAGE_MAX) {
+    this.#pageLeasesMax = pageLeasesMax;
     this.#model = model;
     this.#past = new ShownPast(model);
     this.#bounds = bounds;
@@ -104,6 +113,8 @@ export class Answers implements ClientListener {
       case "range":
         if (request.kind !== "range") return;
         this.#checkRead(asked, request.consistency, reply);
+        // Space usage has no revision, so its caller checks it.
+        if (request.usage !== undefined) return;
         return request.counts
           ? this.#checkCount(asked, request, reply, body)
           : this.#checkRange(request, reply, body);
@@ -131,6 +142,8 @@ export class Answers implements ClientListener {
         return checkHistory(this.#model, this.#past, { request, floor, ...body }, reply);
       }
       case "events":
+        if (request.kind === "watch" && request.from > 0)
+          return checkWatchPage(this.#model, request, body, reply);
         return this.#checkStart(request, reply, body.next);
       case "status":
       case "pong":
@@ -165,8 +178,7 @@ export class Answers implements ClientListener {
 
   #checkStart(request: Request, reply: Reply, next: number): void {
     const { atMs } = request;
-    if (atMs === undefined)
-      return request.kind === "watch" && request.from === 0 ? this.#checkNow(request, reply) : undefined;
+    if (atMs === undefined) return request.kind === "watch" ? this.#checkNow(request, reply) : undefined;
     const right = revisionShownAt(this.#model, atMs, reply);
     demand(
       next === right + 1,
@@ -270,7 +282,7 @@ export class Answers implements ClientListener {
   }
 
   #checkLeases(
-    { from, limit }: LeasesRequest,
+    { from, limit: asked }: LeasesRequest,
     { applied, servedBy }: Reply,
     { leases, more }: { readonly leases: readonly LeaseItem[]; readonly more: boolean },
   ): void {
@@ -283,6 +295,7 @@ export class Answers implements ClientListener {
         const keyCount = ends.filter((end) => end.kind === "lease" && end.leaseId === id).length;
         return { id, ttlMs, keyCount };
       });
+    const limit = Math.min(asked, this.#pageLeasesMax);
     const shown = leases.map(({ id, ttlMs, keyCount }) => ({ id, ttlMs, keyCount }));
     demand(
       equalData(shown, right.slice(0, limit)) && more === right.length > limit,
@@ -353,14 +366,15 @@ export class Answers implements ClientListener {
     asked: SentRequest,
     request: RangeRequest,
     reply: Reply,
-    { counted, more }: Extract<ReplyBody, { kind: "range" }>,
+    { counted, more, nextKey }: Extract<ReplyBody, { kind: "range" }>,
   ): void {
     const { keys, revision = 0 } = counted ?? {};
     const floor = this.#model.metaAt(this.#floorOf(asked, request.consistency, reply)).revision;
     const isAsked = request.revision === undefined ? revision >= floor : revision === request.revision;
-    const right = this.#past.between(keyText(request.start), request.end && keyText(request.end), revision);
+    const end = nextKey ?? request.end;
+    const right = this.#past.between(keyText(request.start), end && keyText(end), revision);
     demand(
-      isAsked && revision <= reply.revision && keys === right.length && !more,
+      isAsked && revision <= reply.revision && keys === right.length && more === (nextKey !== undefined),
       "I22 a count shows its revision",
       () =>
         `${reply.servedBy} counted ${keys} of ${right.length} keys at revision ${revision}; the floor is ${floor}`,

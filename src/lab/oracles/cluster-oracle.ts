@@ -23,6 +23,8 @@ export interface ClusterOracleOptions extends Omit<ProtocolOracleOptions, "onCho
   readonly stateOf: (index: number) => StateRows | undefined;
   /** The rate of each member's monotonic clock relative to true time. */
   readonly clockRates: readonly number[];
+  /** The most leases that the members put in a page. */
+  readonly pageLeasesMax: number;
   /** Returns the true time in ms. */
   readonly trueMs: () => number;
   /** True time plus all monotonic clock jumps, because cluster time may jump by as much. */
@@ -53,7 +55,7 @@ export class ClusterOracle {
   constructor(options: ClusterOracleOptions) {
     this.#options = options;
     this.#bounds = new StaleBounds(options.clocks);
-    this.answers = new Answers(this.#model, this.#bounds);
+    this.answers = new Answers(this.#model, this.#bounds, options.pageLeasesMax);
     const rateMax = Math.max(...options.clockRates);
     this.#stamps = new ClusterTimeOracle(rateMax);
     this.#pace = new EarlyExpiryOracle(rateMax);

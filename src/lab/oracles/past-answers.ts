@@ -1,8 +1,9 @@
 import type { Failure } from "../../core/base/errors.ts";
 import { haveSameValue } from "../../core/kv/history/past-differences.ts";
-import { keyText } from "../../core/kv/key-text.ts";
+import { isInInterval } from "../../core/kv/key-record.ts";
+import { keyText, textBytes } from "../../core/kv/key-text.ts";
 import type { AnswerOf, EventItem, Reply } from "../../core/wire/reply-messages.ts";
-import type { Request } from "../../core/wire/request-messages.ts";
+import type { Request, WatchRequest } from "../../core/wire/request-messages.ts";
 import { equalData } from "./equal-data.ts";
 import { equalRecords, isSignedLike, type Model } from "./reference/model.ts";
 import type { ShownPast } from "./reference/shown-past.ts";
@@ -60,6 +61,42 @@ export function checkHistory(
     more ? events.length > 0 && least > 0 : least <= compacted || events.at(-1)?.previousRevision === 0,
     HISTORY_RULE,
     () => `${reply.servedBy} ends the history of ${key} before ${least}, with more=${more}`,
+  );
+}
+
+/** Checks that a page of a watch has exactly the changes between its two positions, and that a poll makes progress. */
+export function checkWatchPage(
+  model: Model,
+  request: WatchRequest,
+  page: AnswerOf<"events">,
+  reply: Reply,
+): void {
+  const { from, skip, waitMs } = request;
+  const changesOf = (first: number, last: number): string[] => {
+    const changes: string[] = [];
+    for (let place = model.placeOf(first); ; place++) {
+      const logged = model.changeAt(place);
+      if (logged === undefined || logged.change.revision > last) return changes;
+      if (isInInterval(textBytes(logged.key), request))
+        changes.push(`${logged.key}@${logged.change.revision}`);
+    }
+  };
+  const right = [
+    ...changesOf(from, page.next - 1),
+    ...changesOf(page.next, page.next).slice(0, page.skip),
+  ].slice(skip);
+  const shown = page.events.map(({ key, revision }) => `${keyText(key)}@${revision}`);
+  demand(
+    equalData(shown, right),
+    "I22 a watch delivers each change exactly once, in order",
+    () =>
+      `${reply.servedBy} sent [${shown}] from ${from}.${skip} to ${page.next}.${page.skip}; expected [${right}]`,
+  );
+  // A poll that waits may time out just as a change arrives.
+  demand(
+    waitMs > 0 || from > reply.revision || page.next > from || shown.length > 0,
+    "I42 every poll of past changes makes progress",
+    () => `${reply.servedBy} is at revision ${reply.revision}, but left a poll at ${from}.${skip}`,
   );
 }
 

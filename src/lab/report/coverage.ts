@@ -8,6 +8,7 @@ import { DELETE_READERS } from "../workload/large-delete.ts";
 import { CRASH_POINTS } from "../world/crash-points.ts";
 import { JOURNAL_FAULTS } from "../world/disk-damage.ts";
 import { PAYLOAD_NAMES } from "../world/payload-names.ts";
+import { BOUND_NAMES } from "../world/small-bounds.ts";
 import { FAULTS, FINAL } from "../world/swarm-plan.ts";
 
 /** An event that a run should cover, and how often it occurred. */
@@ -29,7 +30,7 @@ const FORMS: { readonly [Kind in Operation["kind"]]?: readonly string[] } = {
   modify: ["incr", "max", "min", "append", "prepend", "set-if-absent", "cas", "json-merge"],
 };
 const ANSWERED = [...OPERATION_KINDS.flatMap((kind) => FORMS[kind] ?? [kind]), "ended", "unknown"];
-const READS = ["stale", "past", "past-range", "history", "forgotten", "ahead"];
+const READS = ["stale", "past", "past-range", "history", "changes", "forgotten", "ahead"];
 
 const SITUATIONS = [
   "repeat-under-its-id",
@@ -75,6 +76,7 @@ const GROUPS: Expected = [
   { title: "faults", prefix: "fault:", names: FAULTS },
   { title: "rare situations", prefix: "situation:", names: SITUATIONS },
   { title: "paths of the storage", prefix: "storage:", names: STORAGE_PATHS },
+  { title: "limits reached", prefix: "limit:", names: BOUND_NAMES },
   { title: "the storage trial", prefix: "trial:", names: [...JOURNAL_FAULTS, ...STORAGE_PATHS] },
   { title: "crash points passed", prefix: "passed:", names: CRASH_POINTS },
   { title: "processes killed at", prefix: "killed:", names: CRASH_POINTS },
@@ -99,12 +101,17 @@ const OF_SHARDS = [
   "request:map",
   "request:copyPage",
   "reply:shards",
+  "limit:shardScanRows",
+  "limit:copyPageKeys",
+  "limit:copyPageBytes",
+  "limit:copyPageWork",
 ];
 
 /** The other operations and the crash points are covered by unsharded runs. */
 const SHARD_GROUPS: Expected = [
   { title: "faults", prefix: "fault:", names: FAULTS.filter((fault) => !FINAL.has(fault)) },
   { title: "paths of the storage", prefix: "storage:", names: STORAGE_PATHS },
+  { title: "limits reached", prefix: "limit:", names: BOUND_NAMES },
   { title: "orders of the operator", prefix: "order:", names: ORDERS },
   {
     title: "steps of moves",

@@ -1,5 +1,6 @@
 import type { ClientSystem } from "../../client/calls/links.ts";
 import { present } from "../../core/base/assert.ts";
+import type { Bounds } from "../../core/base/bounds.ts";
 import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
 import type { MovePart } from "../../core/kv/shards/owned-shards.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
@@ -22,6 +23,7 @@ import { genesisOf, type Member, withJoiners } from "../world/member.ts";
 import { Scheduler } from "../world/scheduler.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import { SimulatedNetwork } from "../world/simulated-network.ts";
+import { drawBounds } from "../world/small-bounds.ts";
 import { keepingOf, type SwarmPlan } from "../world/swarm-plan.ts";
 import { wiredMembers } from "../world/wiring.ts";
 import { Ledger } from "./ledger.ts";
@@ -35,6 +37,8 @@ const HEARTBEAT_DELAY_MS_MAX = 1_000;
 export interface ShardedClusterOptions extends Pick<SwarmWorldOptions, "crypto" | "settle" | "observer"> {
   readonly plan: SwarmPlan;
   readonly random: SeededRandom;
+  /** The seed of the limits. Without one, they have their production values. */
+  readonly seed?: number;
   readonly onDown?: (member: Member) => void;
   /** Called when a group completes a shard move step, after the iteration of the node that learned it. */
   readonly onPart?: (group: GroupId, part: MovePart) => void;
@@ -56,6 +60,7 @@ export class ShardedCluster {
   readonly #stateHashes = new Map<string, number>();
   readonly #protocols = new Map<GroupId, ProtocolOracle>();
   readonly #expiries = new Map<GroupId, EarlyExpiryOracle>();
+  readonly #bounds: Bounds | undefined;
   #membership: Membership;
   #sockets = 0;
 
@@ -71,6 +76,7 @@ export class ShardedCluster {
     const world = { genesis, scheduler, network, trace, crypto, onDown, keeping: keepingOf(plan) };
     this.#options = options;
     this.trace = trace;
+    this.#bounds = options.seed === undefined ? undefined : drawBounds(options.seed, trace);
     this.network = network;
     this.#openClient = openTransport;
     this.#membership = genesis;
@@ -87,6 +93,7 @@ export class ShardedCluster {
       clockRate: plan.clockRates[index],
       electionTimeoutMs: plan.electionTimeoutsMs[index],
       sizes: plan.sizes,
+      bounds: this.#bounds,
       onStep: (_name, step) => this.#onStep(member(), step),
       onCrash: () => {
         for (const protocol of this.#protocols.values()) protocol.onDeath(index);
@@ -135,6 +142,7 @@ export class ShardedCluster {
       timers: host,
       random: random.fork(),
       crypto,
+      bounds: this.#bounds,
     };
   }
 

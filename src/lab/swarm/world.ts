@@ -1,4 +1,5 @@
 import { present } from "../../core/base/assert.ts";
+import type { Bounds } from "../../core/base/bounds.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
 import type { NodeRecorder } from "../../node/runtime/node-recorder.ts";
@@ -21,6 +22,7 @@ import { amongOldMembers } from "../world/old-release.ts";
 import { Scheduler, type SeededRun } from "../world/scheduler.ts";
 import { SeededRandom } from "../world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../world/simulated-network.ts";
+import { drawBounds } from "../world/small-bounds.ts";
 import { drawPlan, type Fault, keepingOf, type SwarmPlan } from "../world/swarm-plan.ts";
 import { wiredMembers } from "../world/wiring.ts";
 
@@ -71,6 +73,7 @@ export class SwarmWorld {
   readonly plan: SwarmPlan;
   readonly scheduler = new Scheduler();
   readonly trace: Trace;
+  readonly #bounds: Bounds;
   readonly #network: SimulatedNetwork;
   readonly slots: SlotOracle;
   readonly cluster: ClusterOracle;
@@ -91,6 +94,7 @@ export class SwarmWorld {
     const plan = drawPlan(this.random.fork(), options.faultsForMs, options.without);
     this.plan = plan;
     this.trace = new Trace(options.crypto, () => this.scheduler.nowMs, options.observer);
+    this.#bounds = drawBounds(options.seed, this.trace);
     const deps = { scheduler: this.scheduler, random: this.random.fork(), trace: this.trace };
     this.#network = new SimulatedNetwork(deps, plan.weather);
     this.#network.joinsPackets = true;
@@ -189,6 +193,7 @@ export class SwarmWorld {
           this.#nemesis.onDown(down);
         },
         sizes: this.plan.sizes,
+        bounds: this.#bounds,
         checkState: () => this.cluster.checkState(index),
         onCrash: () => {
           this.cluster.onDeath(index);
@@ -245,6 +250,7 @@ export class SwarmWorld {
       diskOf: (index) => present(this.members[index], `there is a member ${index}`).disk,
       stateOf: (index) => this.members[index]?.storage.readState(),
       clockRates: this.plan.clockRates,
+      pageLeasesMax: this.#bounds.pageLeases.max,
       trueMs: () => this.scheduler.nowMs,
       nowMs: () => this.scheduler.nowMs + leaptMs(this.members, this.plan.clockRates),
       clocks: () => new Map(this.members.map(({ name, host }) => [name, host.nowMs()])),
@@ -261,6 +267,7 @@ export class SwarmWorld {
       scheduler: this.scheduler,
       crypto: this.#options.crypto,
       listener: this.cluster.answers,
+      bounds: this.#bounds,
     };
     return this.members.map(
       ({ name, address }) =>
@@ -278,6 +285,7 @@ export class SwarmWorld {
       trace: this.trace,
       crypto: this.#options.crypto,
       openTransport: transportOf(transport),
+      bounds: this.#bounds,
       hasPrincipals: transport === "encrypted",
       listener: this.cluster.answers,
       apiAnswers: this.cluster.apiAnswers,

@@ -1,6 +1,9 @@
 import { bytesOf, intervalOf } from "../../client/arguments/key-bytes.ts";
+import { consistentPages } from "../../client/past/consistent-pages.ts";
+import { present } from "../../core/base/assert.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import type { Operation } from "../../core/kv/command.ts";
+import type { RangeItem } from "../../core/wire/reply-messages.ts";
 import type { StoreAnswer, StoreOperation } from "../oracles/history/call-log.ts";
 import { CHANGE_KINDS, ChangeDraw, type ChangeKind, type DrawnChange, resultOf } from "./drawn-change.ts";
 import type { Program } from "./program.ts";
@@ -94,8 +97,17 @@ export class HotWork {
   async #range(worker: string, timeoutMs = TIMEOUT_MS): Promise<void> {
     const { prefix } = this.#program.context.hot;
     await this.#told(worker, { kind: "range", ...intervalOf({ prefix }) }, async () => {
-      const { items, revision } = await this.#program.client.range({ prefix, timeoutMs });
-      return { revision, answer: { kind: "range", items } };
+      const items: RangeItem[] = [];
+      let revision: number | undefined;
+      for await (const page of consistentPages(
+        this.#program.client,
+        { prefix, timeoutMs },
+        Number.POSITIVE_INFINITY,
+      )) {
+        items.push(...page.items);
+        revision ??= page.revision;
+      }
+      return { revision: present(revision, "a range has a first page"), answer: { kind: "range", items } };
     });
   }
 

@@ -2,8 +2,9 @@
 // known: all keys before the delete's revision, and none from then on.
 
 import type { Client } from "../../client/client.ts";
+import { consistentPages } from "../../client/past/consistent-pages.ts";
 import { unreachable } from "../../core/base/assert.ts";
-import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../core/base/limits.ts";
+import { EVENT_ROW_BYTES_MAX } from "../../core/base/limits.ts";
 import { keyText } from "../../core/kv/key-text.ts";
 import type { Position } from "../../tools/backup/format/backup-record.ts";
 import { blocksIn } from "../../tools/backup/format/change-file.ts";
@@ -19,6 +20,9 @@ type Reader = (typeof DELETE_READERS)[number];
 export const LARGE_PREFIX = "large/";
 
 const KEYS = [4, 16] as const;
+/** A long value takes a row of the history, so watches have to cross a revision of many rows. */
+const VALUES = ["v", "v".repeat(EVENT_ROW_BYTES_MAX / 2)];
+const USAGE_CHANCE = 0.2;
 const RULE = "I22 a range delete is one moment";
 const PATIENT = { timeoutMs: TIMEOUT_MS };
 
@@ -46,8 +50,11 @@ export class LargeDelete {
   async run(): Promise<void> {
     const { client, prefix, random, count } = this.#options;
     const reader = random.pick(DELETE_READERS);
-    const entries = Array.from({ length: this.#keys }, (_, index) => [`${prefix}${index}`, "v"] as const);
+    const value = random.pick(VALUES);
+    const entries = Array.from({ length: this.#keys }, (_, index) => [`${prefix}${index}`, value] as const);
     const { revision: filled } = await client.putAll(entries, PATIENT);
+    if (random.isLucky(USAGE_CHANCE))
+      this.#demand("the space usage", (await client.usage({ prefix, ...PATIENT })).keys, [this.#keys]);
     const saved = reader === "backup" ? await presentPosition(client, this.#stop.signal) : 0;
     const deleting = client.deleteRange({ prefix, stepKeys: 1, ...PATIENT });
     try {
@@ -139,8 +146,10 @@ export class LargeDelete {
     const { revision } = await client.floor(stale);
     const at = { ...stale, prefix, ...(revision > 0 && { revision, minRevision: revision }) };
     if (isCount) return (await client.count(at)).count;
-    return (await client.range({ ...at, limit: RANGE_PAGE_KEYS_MAX, bytesMax: RANGE_PAGE_BYTES_MAX })).items
-      .length;
+    let count = 0;
+    for await (const { items } of consistentPages(client, at, Number.POSITIVE_INFINITY))
+      count += items.length;
+    return count;
   }
 
   /** Reads an intermediate revision, during or after the delete. */

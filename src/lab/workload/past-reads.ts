@@ -9,6 +9,7 @@ const REVISIONS_BACK = [4, 40, 400, 2000] as const;
 const AHEAD_CHANCE = 0.05;
 const AHEAD_MAX = 5;
 const PAGE_KEYS_MAX = 4;
+const POLLS = [2, 5] as const;
 const AT_CHANCE = 0.4;
 /** Offsets into the past from the client's clock. A negative offset is in the future. */
 const AGES_MS = [-500, 0, 20, 500, 5_000, 60_000] as const;
@@ -27,7 +28,7 @@ export class PastReads {
   async read(key: string): Promise<void> {
     const { random, keys } = this.#program.context;
     const { client } = this.#program;
-    switch (random.below(8)) {
+    switch (random.below(9)) {
       case 0:
       case 1:
         return this.#told("stale", client.get(key, { ...this.#stale(), timeoutMs: TIMEOUT_MS }));
@@ -45,6 +46,8 @@ export class PastReads {
       }
       case 6:
         return this.#told("revision-at", client.revisionAt(this.#time(), { key, timeoutMs: TIMEOUT_MS }));
+      case 7:
+        return this.#told("changes", this.#pollTogether(key));
       default: {
         const before = random.isLucky(0.5) ? {} : { before: this.#revision() };
         const first = client.history(key, { ...this.#level(), ...before, limit: 8 }).next();
@@ -52,6 +55,20 @@ export class PastReads {
         this.#seenMs = (await first).value?.time?.getTime() ?? this.#seenMs;
       }
     }
+  }
+
+  /** Several watches resume at once, as after a failover. They compete for the node's passes and caches. */
+  async #pollTogether(key: string): Promise<void> {
+    const { client, context } = this.#program;
+    const { random, keys, hot } = context;
+    const ranges = [{ key }, { prefix: keys.prefixOf(key) }, { prefix: hot.prefix }, { prefix: "" }];
+    const first = this.#revision();
+    const poll = async (): Promise<void> => {
+      const asked = { ...random.pick(ranges), previous: random.isLucky(0.5), timeoutMs: TIMEOUT_MS };
+      const { next, skip } = await client.changes({ ...asked, from: first + random.below(2) });
+      await client.changes({ ...asked, from: next, skip });
+    };
+    await Promise.all(Array.from({ length: random.between(...POLLS) }, poll));
   }
 
   async #told(kind: string, answer: Promise<unknown>): Promise<void> {

@@ -1,5 +1,6 @@
 import type { ClientSystem } from "../../client/calls/links.ts";
 import { Client } from "../../client/client.ts";
+import type { Bounds } from "../../core/base/bounds.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import type { Address, Crypto } from "../../core/base/seams.ts";
 import { parseRequestId, type RequestId } from "../../core/calls/request-id.ts";
@@ -39,6 +40,7 @@ export interface ClientContext {
   /** The current members. A client configured only with a removed member gets no response. */
   readonly present: () => readonly Address[];
   readonly crypto: Crypto;
+  readonly bounds: Bounds;
   readonly random: SeededRandom;
   readonly history: History;
   readonly snapshots: SnapshotOracle;
@@ -183,6 +185,7 @@ export class Program {
       timers: host,
       random: random.fork(),
       crypto,
+      bounds: this.context.bounds,
     };
   }
 

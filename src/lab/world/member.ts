@@ -1,4 +1,5 @@
 import { AssertionError } from "../../core/base/assert.ts";
+import type { Bounds } from "../../core/base/bounds.ts";
 import { copyBytes, EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { type NodeId, nodeId } from "../../core/base/ids.ts";
 import type { Address, Crypto, Network } from "../../core/base/seams.ts";
@@ -58,6 +59,7 @@ export interface MemberOptions extends WorldContext {
   /** Log retention and snapshot frequency. */
   readonly keeping?: Keeping;
   readonly sizes?: Sizes;
+  readonly bounds?: Bounds | undefined;
   /** Creates the node's end of the gateway stream, if any. */
   readonly openGateway?: (host: Host) => NodeDeps["gatewayStream"];
   /** Called when a process has opened its disk, and after each piece of a flush, which readers must not see yet. */
@@ -302,6 +304,7 @@ export class Member {
           if (level === "error") throw new Violation("no error is logged", `${this.name}: ${event}`);
         },
         keys: this.#options.keys,
+        bounds: this.#options.bounds,
         gatewayStream: this.#options.openGateway?.(host),
         isSameHost: isLoopback,
         disk: () => this.storage.space(),

@@ -10,6 +10,8 @@ import { Replies } from "../../../src/node/runtime/replies.ts";
 import { Queries } from "../../../src/node/runtime/requests/queries.ts";
 import { Reads } from "../../../src/node/runtime/requests/reads/reads.ts";
 import { Staleness } from "../../../src/node/runtime/requests/reads/staleness.ts";
+import * as historyScan from "../../../src/node/runtime/requests/watches/history-scan.ts";
+import type { RowSummaries } from "../../../src/node/runtime/requests/watches/row-summaries.ts";
 import { WatchPage } from "../../../src/node/runtime/requests/watches/watch-page.ts";
 import { during, override } from "../../framework/override.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
@@ -151,6 +153,26 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
     detectors: [testFile("client/watches/live-copy")],
     apply() {
       override(Watch, "isMidRevision", () => () => false);
+    },
+  },
+  {
+    name: "watches-evict-bookmarks",
+    breaks: "a watch keeps its place in a large revision only while a small cache has its bookmark",
+    invariants: [42],
+    detectors: [{ kind: "swarm", seeds: 200 }],
+    apply() {
+      const caches = new WeakMap<RowSummaries, WatchPage[]>();
+      override(historyScan, "scanHistory", (scan) => (watch, context, summaries, budget) => {
+        const { page } = watch;
+        const bookmarks = caches.get(summaries) ?? [];
+        // The request ends without progress, and the next one starts the revision again.
+        if (page.part > 0 && !bookmarks.includes(page)) return "full";
+        const end = scan(watch, context, summaries, budget);
+        const others = bookmarks.filter((other) => other !== page);
+        const kept = end === "paused" && page.part > 0 ? [...others, page] : others;
+        caches.set(summaries, kept.slice(-context.bounds.summaries.max));
+        return end;
+      });
     },
   },
   {

@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { Client } from "../../../client/client.ts";
 import type { FencedOptions, ReadLevel, ReadOptions, RequestOptions } from "../../../client/options.ts";
+import type { Bounds } from "../../../core/base/bounds.ts";
 import type { Clock, Timers } from "../../../core/base/seams.ts";
 import type { KeyAccess } from "../../../core/kv/access/key-access.ts";
 import type { Rights } from "../../../core/kv/access/rights.ts";
@@ -86,6 +87,7 @@ export interface Context {
   readonly source: string;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly bounds: Bounds;
   readonly timing: RequestOptions;
   /** Common write options: the timeout, the request ID from Idempotency-Key, and the fence from Kvd-Fence. */
   readonly change: FencedOptions;

@@ -4,6 +4,7 @@
 
 import type { WatchEvent } from "../../../client/replies.ts";
 import { Watch } from "../../../client/watches/watch.ts";
+import { BOUNDS } from "../../../core/base/bounds.ts";
 import { shortCrc32 } from "../../../core/base/crc32.ts";
 import { wholeNumberOf } from "../../../core/base/text/whole-number.ts";
 import { textBytes } from "../../../core/kv/key-text.ts";
@@ -15,9 +16,6 @@ import type { Input } from "../http/route.ts";
  * stops only when the gateway refuses that id.
  */
 export const ENDED = "ended:";
-
-/** Earlier releases reject a cursor with a count, so it is added only where repeating the changes could prevent progress. */
-const REPEATED_MAX = 100;
 
 /** Where a watch begins: at revision `from` or the cursor, after the first `skip` changes of `part`. */
 export interface Start {
@@ -57,6 +55,7 @@ export function startOf({ query, headers }: Input): Start {
 export async function* eventsWithIds(
   watch: Watch,
   start: Start,
+  { repeatedChanges } = BOUNDS,
 ): AsyncGenerator<{ readonly event: WatchEvent; readonly id: () => string }, void, undefined> {
   let { skip } = start;
   let current = { revision: 0, lane: undefined as string | undefined, count: 0 };
@@ -68,7 +67,8 @@ export async function* eventsWithIds(
     const { cursor } = watch;
     const count = event.kind === "progress" || event.endsRevision ? 0 : current.count;
     if (cursor === undefined) return count === 0 ? `${event.revision}` : `${part()}.${count}`;
-    if (count > REPEATED_MAX) return `${cursor}~${part()}.${count}`;
+    // Earlier releases reject a cursor with a count, so it is added only where repeating the changes could prevent progress.
+    if (repeatedChanges.isExceededBy(count)) return `${cursor}~${part()}.${count}`;
     // Until its group has answered, the start's count must survive the events of other groups.
     return skip > 0 ? `${cursor}~${start.part}.${skip}` : cursor;
   };

@@ -1,5 +1,6 @@
 import type { WatchOptions } from "../../../client/options.ts";
 import { Watch } from "../../../client/watches/watch.ts";
+import type { Bounds } from "../../../core/base/bounds.ts";
 import type { KvdError } from "../../../core/base/errors.ts";
 import type { Timer, Timers } from "../../../core/base/seams.ts";
 import { plainJson } from "../http/answer.ts";
@@ -18,8 +19,6 @@ const EVENTS_TYPE = "text/event-stream";
 const LINES_TYPE = "application/x-ndjson";
 const WAIT_MS = 30_000;
 const WAIT_MS_MAX = 60_000;
-/** The maximum number of changes per poll. A response still ends on a revision boundary. */
-const POLL_CHANGES_MAX = 1_000;
 /** How long a poll waits after the first change, to batch further changes. */
 const LINGER_MS = 20;
 /** How long a poll that is due waits for the first page of each group, so that a busy group cannot starve a distant one. */
@@ -85,6 +84,7 @@ export const WATCH_ROUTE: Route = {
 };
 
 interface Wanted {
+  readonly bounds: Bounds;
   readonly watch: Watch;
   readonly start: Start;
   readonly withPrevious: boolean;
@@ -119,7 +119,7 @@ function planWatch(input: Input): Plan {
       };
       const watch = context.client.watch(options);
       if (start.wasReached) Watch.markResumed(watch);
-      const wanted = { watch, start, withPrevious };
+      const wanted = { watch, start, withPrevious, bounds: context.bounds };
       if (form === "poll") return polled(wanted, context.timers, waitMs);
       return streamed(wanted, { form, isResumed: headers["last-event-id"] !== undefined });
     },
@@ -142,7 +142,7 @@ export function endOnOutage(error: KvdError): never {
 
 /** Responds with whole revisions. The wait limits only how long the poll stays idle, so every poll makes progress. */
 async function polled(
-  { watch, start, withPrevious }: Wanted,
+  { watch, start, withPrevious, bounds }: Wanted,
   timers: Timers,
   waitMs: number,
 ): Promise<Answer> {
@@ -152,12 +152,12 @@ async function polled(
   let lingers = false;
   let whole = 0;
   try {
-    for await (const { event } of eventsWithIds(watch, start)) {
+    for await (const { event } of eventsWithIds(watch, start, bounds)) {
       if (event.kind !== "progress") changes.push(watchedFields(event, withPrevious));
       if (Watch.isMidRevision(watch)) continue;
       next = event.revision + 1;
       whole = changes.length;
-      if (whole >= POLL_CHANGES_MAX) break;
+      if (bounds.pollChanges.isReachedBy(whole)) break;
       // Existing changes arrive immediately, so one response can include them all.
       if (whole > 0 && !lingers) deadline.reset(LINGER_MS);
       lingers = whole > 0;
@@ -228,9 +228,9 @@ async function streamed(wanted: Wanted, { form, isResumed }: Streamed): Promise<
   return { status: 200, headers: NO_STORE, body: { kind: "stream", type, chunks } };
 }
 
-async function* eventsOf({ watch, start, withPrevious }: Wanted) {
+async function* eventsOf({ watch, start, withPrevious, bounds }: Wanted) {
   try {
-    for await (const { event, id } of eventsWithIds(watch, start)) {
+    for await (const { event, id } of eventsWithIds(watch, start, bounds)) {
       const data =
         event.kind === "progress" ? { revision: event.revision } : watchedFields(event, withPrevious);
       yield `event: ${event.kind}\nid: ${id()}\ndata: ${jsonLine(data)}\n\n`;
@@ -241,9 +241,9 @@ async function* eventsOf({ watch, start, withPrevious }: Wanted) {
   }
 }
 
-async function* linesOf({ watch, start, withPrevious }: Wanted) {
+async function* linesOf({ watch, start, withPrevious, bounds }: Wanted) {
   try {
-    for await (const { event } of eventsWithIds(watch, start)) {
+    for await (const { event } of eventsWithIds(watch, start, bounds)) {
       const data = event.kind === "progress" ? event : watchedFields(event, withPrevious);
       yield `${jsonLine({ ...data, cursor: watch.cursor })}\n`;
     }
