@@ -1,4 +1,5 @@
 import { keyAfter } from "../../core/base/bytes.ts";
+import { hasCode } from "../../core/base/errors.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../core/base/limits.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
@@ -41,11 +42,8 @@ export async function countKeys(caller: Caller, options: CountOptions): Promise<
 }
 
 /** A large share takes several requests. Later ones reuse the first revision if the keys share one order. */
-async function countShare(
-  caller: Caller,
-  { start: first, end, ...routing }: Share,
-  options: CountOptions,
-): Promise<CountReply> {
+async function countShare(caller: Caller, share: Share, options: CountOptions): Promise<CountReply> {
+  const { start: first, end, ...routing } = share;
   const consistency = consistencyOf(options, READ_NAMES.count);
   const isSpread =
     routing.scope !== undefined && locate([routing.scope], { start: first, end }).kind === "spread";
@@ -53,7 +51,13 @@ async function countShare(
   let past = { ...revisionOf(options), ...atOf(options, "revision") };
   for (let start = first; ; ) {
     const question = { kind: "range", start, end, counts: true, ...PAGE, ...past, consistency } as const;
-    const reply = await caller.ask({ ...readTarget(options), ...routing }, question, options);
+    const reply = await caller
+      .ask({ ...readTarget(options), ...routing }, question, options)
+      .catch((error: unknown) => {
+        if (start === first || !hasCode(error, "cross_shard")) throw error;
+      });
+    // The range has been sharded since the first request, so its keys no longer share that revision.
+    if (reply === undefined) return countShare(caller, share, options);
     const { items, more, nextKey, counted } = reply.body;
     const revision = options.revision === undefined ? (counted?.revision ?? reply.revision) : reply.revision;
     parts.push({ ...answeredAs(reply, options), revision, count: counted?.keys ?? items.length });

@@ -1,4 +1,5 @@
 import t from "tap";
+import { crossShard } from "../../../src/core/kv/shards/location.ts";
 import type { ReplyBody } from "../../../src/core/wire/reply-messages.ts";
 import { text } from "../../framework/fixtures/test-state.ts";
 import { threeNodes } from "../../framework/simulation/fake-nodes.ts";
@@ -39,6 +40,17 @@ t.test("a count that takes several requests stays at the revision of the first",
   );
   t.match(await world.resolve(client.count({ start: "a" })), { count: 75, revision: 9 });
   t.same(asked, ["a at now", "m at 9"]);
+  client.close();
+});
+
+t.test("a count starts again if its range is sharded between two requests", async (t) => {
+  const { world, client, asked } = answeredWith(
+    { kind: "range", items: [], more: true, nextKey: text("m"), counted: { keys: 70, revision: 9 } },
+    { kind: "failure", failure: crossShard("a range spans several tags", text("p/")) },
+    { kind: "range", items: [], more: false, counted: { keys: 76, revision: 11 } },
+  );
+  t.match(await world.resolve(client.count({ start: "a" })), { count: 76, revision: 11 });
+  t.same(asked, ["a at now", "m at 9", "a at now"]);
   client.close();
 });
 
