@@ -78,7 +78,8 @@ export class EtcdClient implements Api {
         ...deletes.map((key) => ({ requestDeleteRange: { key: textBytes(key) } })),
         range,
       ],
-      failure: [range],
+      // The node sends a page for each range with its reply, as far as they fit.
+      failure: [{ requestRange: { key: textBytes(guard.key) } }, range],
     });
     const items = itemsOf(response.responses.at(-1)?.responseRange?.kvs ?? []);
     return { succeeded: response.succeeded, revision: revisionOf(response), items };

@@ -31,6 +31,8 @@ export interface LargeDeleteOptions {
   /** No other request may change its keys. In a sharded cluster it lies within one tag. */
   readonly prefix: string;
   readonly random: SeededRandom;
+  /** Reads the revision that has filled the range, while it is still recent. */
+  readonly onFilled?: (key: string, revision: number) => Promise<void>;
   /** Counts an event for the report. */
   readonly count: (name: string) => void;
 }
@@ -48,11 +50,12 @@ export class LargeDelete {
 
   /** Rejects with the client's error, or with a Violation. */
   async run(): Promise<void> {
-    const { client, prefix, random, count } = this.#options;
+    const { client, prefix, random, count, onFilled } = this.#options;
     const reader = random.pick(DELETE_READERS);
     const value = random.pick(VALUES);
     const entries = Array.from({ length: this.#keys }, (_, index) => [`${prefix}${index}`, value] as const);
     const { revision: filled } = await client.putAll(entries, PATIENT);
+    await onFilled?.(`${prefix}0`, filled);
     if (random.isLucky(USAGE_CHANCE))
       this.#demand("the space usage", (await client.usage({ prefix, ...PATIENT })).keys, [this.#keys]);
     const saved = reader === "backup" ? await presentPosition(client, this.#stop.signal) : 0;

@@ -47,7 +47,7 @@ export class PastReads {
       case 6:
         return this.#told("revision-at", client.revisionAt(this.#time(), { key, timeoutMs: TIMEOUT_MS }));
       case 7:
-        return this.#told("changes", this.#pollTogether(key));
+        return this.#told("changes", this.pollTogether(key, this.#revision()));
       default: {
         const before = random.isLucky(0.5) ? {} : { before: this.#revision() };
         const first = client.history(key, { ...this.#level(), ...before, limit: 8 }).next();
@@ -58,14 +58,13 @@ export class PastReads {
   }
 
   /** Several watches resume at once, as after a failover. They compete for the node's passes and caches. */
-  async #pollTogether(key: string): Promise<void> {
+  async pollTogether(key: string, from: number): Promise<void> {
     const { client, context } = this.#program;
     const { random, keys, hot } = context;
     const ranges = [{ key }, { prefix: keys.prefixOf(key) }, { prefix: hot.prefix }, { prefix: "" }];
-    const first = this.#revision();
     const poll = async (): Promise<void> => {
       const asked = { ...random.pick(ranges), previous: random.isLucky(0.5), timeoutMs: TIMEOUT_MS };
-      const { next, skip } = await client.changes({ ...asked, from: first + random.below(2) });
+      const { next, skip } = await client.changes({ ...asked, from });
       await client.changes({ ...asked, from: next, skip });
     };
     await Promise.all(Array.from({ length: random.between(...POLLS) }, poll));

@@ -12,6 +12,7 @@ import { BorrowedIds, GUESTS } from "./borrowed-ids.ts";
 import { HotWork } from "./hot-work.ts";
 import { LARGE_PREFIX, LargeDelete } from "./large-delete.ts";
 import { LastingBackup } from "./lasting-backup.ts";
+import { PastReads } from "./past-reads.ts";
 import { Program, type ProgramContext } from "./program.ts";
 import { Reads } from "./reads.ts";
 import { asRefusal, TIMEOUT_MS } from "./retries.ts";
@@ -128,6 +129,7 @@ export class Session {
         prefix: `${LARGE_PREFIX}${program.nextTag()}/`,
         random,
         count,
+        onFilled: (key, revision) => new PastReads(program).pollTogether(key, revision),
       });
       await program.call(round.run()).catch(asRefusal);
       await host.sleep(random.below(LARGE_DELETE_PAUSE_MS_MAX));

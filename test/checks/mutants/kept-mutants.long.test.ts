@@ -5,6 +5,7 @@ import { hunt } from "./hunt.ts";
 const KEPT = [
   { mutant: "forwarded-write-matched-by-id", seed: 4, rule: /^I20 / },
   { mutant: "read-vote-ignores-shared-votes", seed: 4, rule: /linearizable/ },
+  { mutant: "watches-evict-bookmarks", seed: 23, rule: /^I42 every poll/ },
 ];
 
 t.setTimeout(0);
