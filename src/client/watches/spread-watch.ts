@@ -7,6 +7,7 @@ import { shownKey } from "../../core/kv/key-text.ts";
 import { locate } from "../../core/kv/shards/location.ts";
 import type { ShardMap } from "../../core/kv/shards/map.ts";
 import { groupOf } from "../../core/kv/shards/map.ts";
+import type { Scope } from "../../core/kv/shards/shard.ts";
 import type { EventItem } from "../../core/wire/reply-messages.ts";
 import { MOVED_RETRY_MS } from "../calls/sections.ts";
 import type { WatchEvent } from "../replies.ts";
@@ -216,21 +217,32 @@ export class SpreadWatch {
   }
 
   #onError(lane: Lane, error: unknown): undefined {
-    if (!hasCode(error, "moved")) throw error;
+    if (!(error instanceof KvdError && hasCode(error, "moved"))) throw error;
     // The lane may be split differently now, so its revision is read again from the start. The watch discards
     // duplicates.
     this.#unfinished = undefined;
     const map = this.#source.map;
+    const { oldest = 0 } = error.failure;
+    const lost = this.marks.find(
+      (mark) => mark.group === lane.group && mark.from < oldest && wasReleased(map, mark),
+    );
+    if (lost !== undefined) throw forgotten(map, lost);
     if (map.move === undefined && map.past.length === PAST_MOVES_MAX && ++this.#movedInARow > LOST_AFTER)
       throw forgotten(map, lane);
   }
 }
 
-/** The error for a lane whose changes are lost: their group was removed, or the map no longer records their move. */
+/** Whether the lane's group has given its shards away since `from`, so that no other group has its next changes. */
+function wasReleased({ past }: ShardMap, { group, from, scope }: Lane): boolean {
+  return past.some((move) => move.from === group && move.releasedAt > from && isOfScope(move, scope));
+}
+
+function isOfScope({ prefix, shards }: Scope, scope: Scope | undefined): boolean {
+  return scope !== undefined && equalBytes(prefix, scope.prefix) && (shards & scope.shards) !== 0n;
+}
+
+/** The error for a lane whose changes are lost: their group was removed or has compacted them, or the map has dropped their move. */
 function forgotten({ past }: ShardMap, { from, scope }: Lane): KvdError {
-  const last = past.findLast(
-    ({ prefix, shards }) =>
-      scope !== undefined && equalBytes(prefix, scope.prefix) && (shards & scope.shards) !== 0n,
-  );
+  const last = past.findLast((move) => isOfScope(move, scope));
   return new KvdError(compacted(from, Math.max(from, last?.adoptedAt ?? 0) + 1));
 }

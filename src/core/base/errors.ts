@@ -53,7 +53,7 @@ export interface Failure {
   readonly message: string;
   /** Only with `condition_failed`. */
   readonly conflict?: Conflict;
-  /** Only with `compacted`: the oldest revision that is still kept. */
+  /** With `compacted`: the oldest revision that is still kept. A `moved` watch gets it if it starts before that. */
   readonly oldest?: number;
   /** Set when this is the stored answer to a request that was executed earlier. */
   readonly repeated?: true;

@@ -21,7 +21,7 @@ const MOVE = {
 };
 
 /** Resumes a watch at revision 20. Every node answers that the keys have moved. */
-function resume(past: ShardMap["past"]): Promise<unknown> {
+function resume(past: ShardMap["past"], more: { oldest?: number } = {}): Promise<unknown> {
   const { cluster, ended } = virtualCluster(1);
   const host = cluster.newHost("watcher");
   host.start(() => undefined);
@@ -38,7 +38,8 @@ function resume(past: ShardMap["past"]): Promise<unknown> {
     {
       map: { ...EMPTY_MAP, past },
       timers: cluster.seams(host).timers,
-      ask: () => Promise.reject(new KvdError(failure("moved", "not_applied", "the keys have moved"))),
+      ask: () =>
+        Promise.reject(new KvdError({ ...failure("moved", "not_applied", "the keys have moved"), ...more })),
     },
     { from: 0, signal: new AbortController().signal },
   );
@@ -56,6 +57,19 @@ t.test("a watch whose next changes went with their group says where the history 
     name: "KvdError",
     failure: { code: "compacted", oldest: 52 },
   });
+});
+
+t.test("a watch ends if the former owner of its shards has compacted its next changes", async (t) => {
+  const left = { ...MOVE, from: ROOT_GROUP, to: 1 as GroupId };
+  await t.rejects(resume([left], { oldest: 60 }), {
+    name: "KvdError",
+    failure: { code: "compacted", oldest: 52 },
+  });
+  await t.rejects(
+    resume([], { oldest: 60 }),
+    { name: "KvdError", failure: { code: "timeout" } },
+    "the map may be out of date",
+  );
 });
 
 t.test("a watch that finds no owner has lost changes only if the map may have dropped a move", async (t) => {

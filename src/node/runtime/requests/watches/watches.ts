@@ -85,8 +85,11 @@ export class Watches {
       );
     const { events, machine } = this.#context.state;
     const until = watchEnd(machine.ownedShards, request);
-    if (typeof until !== "number") return until;
-    if (request.from <= events.compacted) return compacted(request.from, events.compacted + 1);
+    const isCompacted = request.from <= events.compacted;
+    // A group forgets the moves in its compacted history, so only the client's map can tell whose revision this is.
+    if (typeof until !== "number")
+      return isCompacted && until.code === "moved" ? { ...until, oldest: events.compacted + 1 } : until;
+    if (isCompacted) return compacted(request.from, events.compacted + 1);
     const { start, end } = request;
     const { bounds } = this.#context;
     const deadlineMs = nowMs + Math.min(request.waitMs, WATCH_WAIT_MS_MAX);

@@ -217,6 +217,20 @@ t.test("previous records are sent on request, if they are known", async (t) => {
   t.strictSame(values(upgraded.id), [undefined, 2, undefined, 3]);
 });
 
+t.test("a watch of shards that have left learns whether the group has compacted its revision", async (t) => {
+  const bench = new Bench();
+  for (const key of ["a", "b", "c", "d"]) bench.log.change(key);
+  const scope = { prefix: text("u/"), shards: 1n };
+  // The group no longer records the move itself.
+  bench.shards.transfer({ ...scope, isArrival: false, revision: 2, skipped: 0 }, 0);
+  bench.shards.transfer({ ...scope, shards: 2n, isArrival: false, revision: 4, skipped: 0 }, 2);
+  bench.log.compacted = 2;
+  const refusalAt = (from: number) =>
+    bench.watch({ start: text("u/"), end: text("u0"), scope, from }).refused;
+  t.match(refusalAt(1), { code: "moved", oldest: 3 });
+  t.same([refusalAt(3)?.code, refusalAt(3)?.oldest], ["moved", undefined]);
+});
+
 t.test("a compacted revision is refused with the oldest one, whenever it was compacted", async (t) => {
   const bench = new Bench((log) => {
     for (let index = 0; index < 5; index++) log.change("a");
