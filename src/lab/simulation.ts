@@ -1,16 +1,11 @@
-import type { AlarmKind } from "../core/wire/alarm.ts";
 import { BootstrapTrial } from "./bootstrap-trial.ts";
+import { checkAlarms } from "./oracles/alarms.ts";
 import { judgeCalls, judgeHistory } from "./oracles/history/judgement.ts";
 import { demand, Violation, violatedBy } from "./oracles/violation.ts";
 import { StorageTrial } from "./storage-trial.ts";
 import { recover } from "./swarm/recovery.ts";
 import { SwarmWorld, type SwarmWorldOptions, type WorldObserver } from "./swarm/world.ts";
-import type { Member } from "./world/member.ts";
 import type { RunSize, SwarmPlan } from "./world/swarm-plan.ts";
-
-/** Expected alarm: a hello still in flight when its sender restarts appears to come from a copied disk. */
-const STALE_HELLO =
-  /^refused: \S+ has started \d+ times before, so this is an old copy of its disk: use kvadm /;
 
 /** Defaults for a small run, which has no coverage requirements. */
 const NOTHING: Omit<RunSize, "faultsForMs"> = { virtualMsMin: 0, answersMin: 1, faultKindsMin: 0 };
@@ -144,37 +139,7 @@ function judge(world: SwarmWorld, size: RunSize): void {
     () => "no write was acknowledged, or no slot learned",
   );
   judgeCoverage(world, size);
-  for (const member of world.members) {
-    const [alarm] =
-      [...member.alarms].find(
-        ([text, kind]) => !isExpected(world, member, kind, text) && !isAboutReplaced(world, text),
-      ) ?? [];
-    demand(alarm === undefined, "no alarm", () => `${member.name}: ${alarm}`);
-  }
-}
-
-/** Whether the faults explain this alarm. */
-function isExpected(world: SwarmWorld, member: Member, kind: AlarmKind, text: string): boolean {
-  const { wasFilled, wasSlowed, isStateDamaged } = member.storage;
-  const hasEnded = !member.status()?.alarms.includes(text);
-  const silent = member.status()?.clusterAlarms?.find((alarm) => alarm.text === text)?.member;
-  const expected: Partial<Record<AlarmKind, boolean>> = {
-    // Crashes and partitions raise it. After healing, it may remain only for a member that is still down.
-    unresponsive: !world.members.some(({ name, isUp }) => name === silent && isUp),
-    overloaded: true,
-    behind: hasEnded,
-    unknown_peer: hasEnded || member.isDismissed,
-    disk_full: wasFilled,
-    no_room: wasFilled,
-    disk_stalled: wasSlowed && hasEnded,
-    state_lost: isStateDamaged,
-  };
-  return expected[kind] ?? STALE_HELLO.test(text);
-}
-
-/** Members raise an alarm when they reject a replaced disk. */
-function isAboutReplaced(world: SwarmWorld, alarm: string): boolean {
-  return world.members.some(({ name, storage }) => storage.isReplaced && alarm.includes(name));
+  checkAlarms(world.members);
 }
 
 /** A run with insufficient coverage counts as a failure of the simulator itself. */

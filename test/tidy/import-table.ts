@@ -180,6 +180,9 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       // They run the real reader of backups.
       "src/lab/workload/large-delete.ts": { parts: ["backup"] },
       "src/lab/workload/lasting-backup.ts": { parts: ["backup"] },
+      // They fetch and join the snapshots of all groups with the real code, which needs a temporary directory.
+      "src/lab/shards/saved-snapshot.ts": { parts: ["backup"] },
+      "src/lab/shards/restore.ts": { parts: ["backup", "files"] },
     },
   },
   // Runs in a browser.

@@ -19,10 +19,12 @@ const QUEUES = ["/v1/locks/*", "/v1/elections/*"] as const;
 type ListRequest = Pick<HttpRequest, "query" | "headers">;
 type Response<Body> = HttpChunk & { readonly body: Body };
 
-/** Where a watch resumes: at a revision, or after an event of a stream. */
+/** Where a watch resumes: at a revision, at the cursor of a sharded prefix, or after an event of a stream. */
 interface Position {
-  from: number;
+  start: { readonly from?: number; readonly cursor?: string };
   lastEventId: string | undefined;
+  /** The changes that came with a cursor as their ID. A stream may repeat those of a revision that it has not finished. */
+  readonly seen: Set<string>;
 }
 
 /** A client of the HTTP API, as docs/guides/http.md describes it. */
@@ -99,9 +101,14 @@ export class HttpClient implements Api {
     return this.#write({ route: "DELETE /v1/kv", query: { prefix, confirm: body.count } });
   }
 
-  async *watch(prefix: string, from: number): AsyncGenerator<WatchEvent> {
+  /** Without `from`, it begins at the present. */
+  async *watch(prefix: string, from?: number): AsyncGenerator<WatchEvent> {
     const { random, host } = this.#caller;
-    const position: Position = { from, lastEventId: undefined };
+    const position: Position = {
+      start: from === undefined ? {} : { from },
+      lastEventId: undefined,
+      seen: new Set(),
+    };
     const isPolling = random.isLucky(0.5);
     for (;;) {
       try {
@@ -188,33 +195,40 @@ export class HttpClient implements Api {
   }
 
   async *#poll(prefix: string, position: Position): AsyncGenerator<WatchEvent> {
-    const query = { prefix, prev: true, from: position.from, wait: this.#caller.random.pick(POLL_WAITS) };
+    const query = { prefix, prev: true, ...position.start, wait: this.#caller.random.pick(POLL_WAITS) };
     const chunks = chunksOf(
       this.#caller,
       { route: "GET /v1/watch", query },
       { timeoutMs: STREAM_TIMEOUT_MS },
     );
-    const { events, next }: { events: JsonChange[]; next: number } = JSON.parse(
+    const {
+      events,
+      next = 1,
+      cursor,
+    }: { events: JsonChange[]; next?: number; cursor?: string } = JSON.parse(
       checked(await onlyReply(chunks)).text,
     );
     this.#caller.count("situation:long-poll");
     for (const [at, change] of events.entries())
       yield eventOf(change, events[at + 1]?.revision !== change.revision);
     yield { kind: "progress", revision: next - 1 };
-    position.from = next;
+    position.start = cursor === undefined ? { from: next } : { cursor };
     if (events.length === 0) await this.#caller.host.sleep(RESUME_MS);
   }
 
   /** Like `EventSource`, it repeats its first request with the ID of the last event. */
   async *#stream(prefix: string, position: Position): AsyncGenerator<WatchEvent> {
     const { random, count } = this.#caller;
-    const { from, lastEventId } = position;
+    const { start, lastEventId, seen } = position;
     const headers = { accept: "text/event-stream", ...(lastEventId && { "last-event-id": lastEventId }) };
-    const request = { route: "GET /v1/watch", query: { prefix, prev: true, from }, headers } as const;
+    const request = { route: "GET /v1/watch", query: { prefix, prev: true, ...start }, headers } as const;
     if (lastEventId?.includes(".")) count("situation:stream-resumed-inside-revision");
     for await (const chunk of chunksOf(this.#caller, request, { timeoutMs: STREAM_TIMEOUT_MS })) {
       const { kind, id, data } = serverEventOf(chunk);
-      yield kind === "progress" ? { kind, revision: data.revision } : eventOf(data, !id.includes("."));
+      const change = `${data.revision} ${data.key}`;
+      if (kind === "progress") yield { kind, revision: data.revision };
+      else if (!seen.has(change)) yield eventOf(data, !id.includes("."));
+      if (id.startsWith("c")) seen.add(change);
       position.lastEventId = id;
       if (random.isLucky(CUT_CHANCE)) return;
     }

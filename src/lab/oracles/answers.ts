@@ -16,10 +16,11 @@ import type {
   Reply,
   ReplyBody,
 } from "../../core/wire/reply-messages.ts";
-import type { Consistency, ReadLevel, Request } from "../../core/wire/request-messages.ts";
+import type { Request } from "../../core/wire/request-messages.ts";
 import { Changes } from "./changes.ts";
 import type { ClientListener, SentRequest } from "./client-tap.ts";
 import { equalData } from "./equal-data.ts";
+import { Freshness } from "./freshness.ts";
 import {
   checkDifferences,
   checkHistory,
@@ -31,12 +32,6 @@ import { equalRecords, type Model } from "./reference/model.ts";
 import { ShownPast } from "./reference/shown-past.ts";
 import type { StaleBounds } from "./stale-bounds.ts";
 import { demand } from "./violation.ts";
-
-const FRESHNESS_RULES: Readonly<Record<ReadLevel, string>> = {
-  linearizable: "I28 a linearizable read is fresh",
-  sequential: "I23 a session never goes back",
-  stale: "I28 a stale read is within its bound",
-};
 
 type GetRequest = Extract<Request, { kind: "get" }>;
 type LeasesRequest = Extract<Request, { kind: "leases" }>;
@@ -52,6 +47,7 @@ export class Answers implements ClientListener {
   readonly #past: ShownPast;
   readonly #bounds: StaleBounds;
   readonly #pageLeasesMax: number;
+  readonly #freshness: Freshness;
   readonly compactions: Changes["compactions"];
   readonly #changes: Changes;
 
@@ -60,6 +56,7 @@ export class Answers implements ClientListener {
     this.#model = model;
     this.#past = new ShownPast(model);
     this.#bounds = bounds;
+    this.#freshness = new Freshness(model, bounds);
     this.#changes = new Changes(model);
     this.compactions = this.#changes.compactions;
   }
@@ -108,11 +105,11 @@ export class Answers implements ClientListener {
         return;
       case "record":
         if (request.kind !== "get") return;
-        this.#checkRead(asked, request.consistency, reply);
+        this.#freshness.check(asked, request.consistency, reply);
         return this.#checkRecord(request, reply, body);
       case "range":
         if (request.kind !== "range") return;
-        this.#checkRead(asked, request.consistency, reply);
+        this.#freshness.check(asked, request.consistency, reply);
         // Space usage has no revision, so its caller checks it.
         if (request.usage !== undefined) return;
         return request.counts
@@ -120,15 +117,15 @@ export class Answers implements ClientListener {
           : this.#checkRange(request, reply, body);
       case "leases":
         if (request.kind !== "leases") return;
-        this.#checkRead(asked, request.consistency, reply);
+        this.#freshness.check(asked, request.consistency, reply);
         return this.#checkLeases(request, reply, body);
       case "principals":
         if (request.kind !== "principals") return;
-        this.#checkRead(asked, request.consistency, reply);
+        this.#freshness.check(asked, request.consistency, reply);
         return this.#checkPrincipals(reply, body.principals);
       case "floor":
         if (request.kind !== "floor") return;
-        this.#checkRead(asked, request.consistency, reply);
+        this.#freshness.check(asked, request.consistency, reply);
         return this.#checkFloor(reply, body);
       case "failure":
         checkPastRefusal(this.#model, request, asked.watermark, body.failure);
@@ -137,8 +134,8 @@ export class Answers implements ClientListener {
       case "history": {
         if (request.kind === "range") return checkDifferences(this.#past, request, body, reply);
         if (request.kind !== "history") return;
-        this.#checkRead(asked, request.consistency, reply);
-        const floor = this.#floorOf(asked, request.consistency, reply);
+        this.#freshness.check(asked, request.consistency, reply);
+        const floor = this.#freshness.floorOf(asked, request.consistency, reply);
         return checkHistory(this.#model, this.#past, { request, floor, ...body }, reply);
       }
       case "events":
@@ -199,45 +196,6 @@ export class Answers implements ClientListener {
       "I22 no watch begins inside a range delete",
       () => `${servedBy} began one after revision ${revision}, where ${left} was not removed yet`,
     );
-  }
-
-  /** Checks that the read is fresh enough, and that its revision matches its watermark. */
-  #checkRead(asked: SentRequest, consistency: Consistency, reply: Reply): void {
-    const floor = this.#floorOf(asked, consistency, reply);
-    demand(
-      reply.applied >= floor,
-      FRESHNESS_RULES[consistency.level],
-      () =>
-        `${reply.servedBy} served a read at watermark ${reply.applied}, but the read needs at least ${floor}`,
-    );
-    const { revision } = this.#model.metaAt(reply.applied);
-    demand(
-      revision === reply.revision,
-      "I14 a read sees whole slots",
-      () =>
-        `${reply.servedBy} reported revision ${reply.revision} at watermark ${reply.applied}; expected ${revision}`,
-    );
-  }
-
-  /**
-   * The lowest watermark that the answering node must have applied. It depends on the requested level, and on the
-   * level that the answer claims.
-   */
-  #floorOf(
-    { watermark, clocks }: SentRequest,
-    consistency: Consistency,
-    { servedBy, freshness }: Reply,
-  ): number {
-    if (consistency.level === "linearizable" || freshness?.level === "linearizable") return watermark;
-    // A new session's token is below every watermark.
-    const token = consistency.level === "sequential" ? Math.max(1, consistency.token) : 1;
-    const maxAgeMs = consistency.level === "stale" ? consistency.maxStalenessMs : undefined;
-    const ageMs = Math.min(
-      maxAgeMs ?? Number.POSITIVE_INFINITY,
-      freshness?.ageMs ?? Number.POSITIVE_INFINITY,
-    );
-    if (clocks === undefined || ageMs === Number.POSITIVE_INFINITY) return token;
-    return Math.max(token, this.#bounds.floorOf(servedBy, clocks, ageMs));
   }
 
   #checkRecord(
@@ -369,7 +327,7 @@ export class Answers implements ClientListener {
     { counted, more, nextKey }: Extract<ReplyBody, { kind: "range" }>,
   ): void {
     const { keys, revision = 0 } = counted ?? {};
-    const floor = this.#model.metaAt(this.#floorOf(asked, request.consistency, reply)).revision;
+    const floor = this.#model.metaAt(this.#freshness.floorOf(asked, request.consistency, reply)).revision;
     const isAsked = request.revision === undefined ? revision >= floor : revision === request.revision;
     const end = nextKey ?? request.end;
     const right = this.#past.between(keyText(request.start), end && keyText(end), revision);

@@ -9,7 +9,7 @@ import type { Reply } from "../../core/wire/reply-messages.ts";
 import { getOrSet } from "../maps.ts";
 import { Compactions } from "./compaction.ts";
 import { equalData } from "./equal-data.ts";
-import type { Execution, Model } from "./reference/model.ts";
+import type { MetaHistory, Execution as ModelExecution } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 
 /** Errors that can only result from executing an operation. */
@@ -21,6 +21,15 @@ export const EXECUTED_REFUSALS: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   "principal_exists",
   "principal_not_found",
 ]);
+
+export type Execution = Pick<ModelExecution, "slot" | "command"> & {
+  readonly outcome: { readonly kind: string };
+};
+
+/** The executions below `watermark`, by their position in the log. */
+interface ExecutionLog extends MetaHistory {
+  readonly executions: ReadonlyMap<Slot, readonly Execution[]>;
+}
 
 type Id = Pick<RequestId, "client" | "sequence">;
 
@@ -47,14 +56,14 @@ interface Use {
  */
 export class Changes {
   readonly compactions: Compactions;
-  readonly #model: Model;
+  readonly #model: ExecutionLog;
   readonly #uses = new Map<string, Use>();
   /** The highest sequence that a principal has acknowledged, by principal and client. */
   readonly #acknowledged = new Map<string, number>();
   /** The executions of the slots below this one are in `#uses`. */
   #watermark = 1;
 
-  constructor(model: Model) {
+  constructor(model: ExecutionLog) {
     this.#model = model;
     this.compactions = new Compactions(model);
   }

@@ -1,13 +1,13 @@
 import type { Operation } from "../../core/kv/command.ts";
 import type { HistoryWindow } from "../../node/runtime/requests/writes/compaction.ts";
-import type { Model } from "./reference/model.ts";
+import type { MetaHistory } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 
 /** History retention in the simulator, low enough that a one-minute run compacts most of its changes. */
 export const LAB_WINDOW: HistoryWindow = { ageMs: 15_000, revisions: 400 };
 
 /** Checks that an automatic compaction at `stampMs` of cluster time keeps the changes in the history window. */
-export function checkCompaction(model: Model, stampMs: number, revision: number): void {
+export function checkCompaction(model: MetaHistory, stampMs: number, revision: number): void {
   const now = model.metaAt(model.watermark);
   if (revision <= now.revision - LAB_WINDOW.revisions) return;
   // A leader that is low on space discards history compacted by etcd clients.
@@ -26,13 +26,13 @@ export function checkCompaction(model: Model, stampMs: number, revision: number)
 
 /** Tracks chosen compactions. Only the revision limit or a full disk may cause a gap in a live backup. */
 export class Compactions {
-  readonly #model: Model;
+  readonly #model: MetaHistory;
   /** The highest client-requested revision that was deferred for a backup. */
   #deferred = 0;
   /** A forced compaction may discard changes that a backup has not saved. Up to this revision, such a loss is allowed. */
   #enforced = 0;
 
-  constructor(model: Model) {
+  constructor(model: MetaHistory) {
     this.#model = model;
   }
 
@@ -54,13 +54,18 @@ export class Compactions {
       this.#enforced = Math.max(this.#enforced, Number(to_revision));
   }
 
+  /** Whether a forced compaction has passed a backup's mark. */
+  hasOverridden(markedAt: number): boolean {
+    return markedAt < this.#enforced;
+  }
+
   /**
    * A live backup has found that the changes from this revision on are no longer complete. An override that has passed the
    * backup's mark has ended its hold, even if the backup had already read further.
    */
   checkGap(from: number, markedAt: number): void {
     demand(
-      markedAt < this.#enforced,
+      this.hasOverridden(markedAt),
       "I48 a live backup has no gap",
       () =>
         `revision ${from} was discarded before a backup had it, and no bound reached beyond ${this.#enforced}`,

@@ -2,6 +2,7 @@ import { OPERATION_KINDS, type Operation } from "../../core/kv/command.ts";
 import { STORAGE_PATHS } from "../../node/storage/sizes.ts";
 import { API_NAMES } from "../apis/api.ts";
 import { EXECUTED_REFUSALS } from "../oracles/changes.ts";
+import { RARE_EVENTS } from "../shards/plan.ts";
 import { ORDERS } from "../shards/random-operator.ts";
 import { REQUESTS } from "../shards/requests.ts";
 import { DELETE_READERS } from "../workload/large-delete.ts";
@@ -109,9 +110,26 @@ const OF_SHARDS = [
 
 /** The other operations and the crash points are covered by unsharded runs. */
 const SHARD_GROUPS: Expected = [
-  { title: "faults", prefix: "fault:", names: FAULTS.filter((fault) => !FINAL.has(fault)) },
+  {
+    title: "faults",
+    prefix: "fault:",
+    names: [...FAULTS.filter((fault) => !FINAL.has(fault)), "root-outage"],
+  },
   { title: "paths of the storage", prefix: "storage:", names: STORAGE_PATHS },
   { title: "limits reached", prefix: "limit:", names: BOUND_NAMES },
+  {
+    title: "rare events",
+    prefix: "rare:",
+    names: [
+      ...RARE_EVENTS,
+      "promote-learner",
+      "recover-group",
+      "abandon-group",
+      "restore",
+      "restore-after-lost-group",
+      "second-restore",
+    ],
+  },
   { title: "orders of the operator", prefix: "order:", names: ORDERS },
   {
     title: "steps of moves",
@@ -119,6 +137,7 @@ const SHARD_GROUPS: Expected = [
     names: ["offered", "copying", "released", "adopted", "forgetting", "forgotten"],
   },
   { title: "calls answered", prefix: "call:", names: REQUESTS },
+  { title: "HTTP requests", prefix: "http:", names: [] },
   { title: "calls failed", prefix: "failed:", names: [] },
   {
     title: "not executed by the log",

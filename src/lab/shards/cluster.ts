@@ -2,19 +2,20 @@ import type { ClientSystem } from "../../client/calls/links.ts";
 import { present } from "../../core/base/assert.ts";
 import type { Bounds } from "../../core/base/bounds.ts";
 import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
+import type { MessageStream } from "../../core/base/seams.ts";
+import type { ShardGroup } from "../../core/kv/shards/map.ts";
 import type { MovePart } from "../../core/kv/shards/owned-shards.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { memberOf } from "../../core/paxos/membership/membership-step.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
-import { decodeBatch } from "../../core/wire/commands/command-codec.ts";
 import type { NodeKeys } from "../../node/runtime/access/node-keys.ts";
 import { fixedMembership } from "../../node/runtime/groups/groups.ts";
 import type { Step } from "../../node/runtime/step.ts";
 import { getOrSet } from "../maps.ts";
-import { EarlyExpiryOracle } from "../oracles/early-expiry.ts";
-import { ProtocolOracle } from "../oracles/protocol/protocol-oracle.ts";
+import { Deliveries } from "../oracles/deliveries.ts";
+import { SlotOracle } from "../oracles/protocol/slot-oracle.ts";
 import { demand } from "../oracles/violation.ts";
-import { leaptMs, type SwarmWorldOptions, transportOf } from "../swarm/world.ts";
+import { type SwarmWorldOptions, transportOf } from "../swarm/world.ts";
 import { Trace } from "../trace.ts";
 import { credentialsOf, FIRST_ADMIN, keysOfNodes } from "../world/encrypted-transport.ts";
 import type { Host } from "../world/host.ts";
@@ -26,19 +27,23 @@ import { SimulatedNetwork } from "../world/simulated-network.ts";
 import { drawBounds } from "../world/small-bounds.ts";
 import { keepingOf, type SwarmPlan } from "../world/swarm-plan.ts";
 import { wiredMembers } from "../world/wiring.ts";
+import { GroupOracle } from "./group-oracle.ts";
 import { Ledger } from "./ledger.ts";
 
 /** The interval for comparing replicas and polling wait conditions. */
 const POLL_MS = 100;
 const CLIENT_PORT_FIRST = 10_000;
-/** A shard group's leader learns the time from heartbeats, so its clock lags by their delay. */
-const HEARTBEAT_DELAY_MS_MAX = 1_000;
 
 export interface ShardedClusterOptions extends Pick<SwarmWorldOptions, "crypto" | "settle" | "observer"> {
   readonly plan: SwarmPlan;
   readonly random: SeededRandom;
-  /** The seed of the limits. Without one, they have their production values. */
+  /** Absent in a scripted test, which gets the production limits, and only the basic oracles: it may compact at will. */
   readonly seed?: number;
+  /** Added to the wall clocks of the nodes. */
+  readonly wallAheadMs?: number;
+  /** Called when a group has been added to the map. */
+  readonly onGroup?: (group: ShardGroup) => void;
+  readonly openGateway?: (member: Member, host: Host) => MessageStream | undefined;
   readonly onDown?: (member: Member) => void;
   /** Called when a group completes a shard move step, after the iteration of the node that learned it. */
   readonly onPart?: (group: GroupId, part: MovePart) => void;
@@ -50,6 +55,7 @@ export class ShardedCluster {
   readonly trace: Trace;
   readonly network: SimulatedNetwork;
   readonly ledger: Ledger;
+  readonly deliveries: Deliveries;
   /** The initial members, followed by the nodes that may join. */
   readonly members: readonly Member[];
   /** In the order of `members`; empty if links are unencrypted. */
@@ -58,9 +64,8 @@ export class ShardedCluster {
   readonly #openClient: TransportFactory;
   /** Keyed by group and watermark. */
   readonly #stateHashes = new Map<string, number>();
-  readonly #protocols = new Map<GroupId, ProtocolOracle>();
-  readonly #expiries = new Map<GroupId, EarlyExpiryOracle>();
-  readonly #bounds: Bounds | undefined;
+  readonly bounds: Bounds | undefined;
+  readonly #oracles = new Map<GroupId, GroupOracle>();
   #membership: Membership;
   #sockets = 0;
 
@@ -76,7 +81,7 @@ export class ShardedCluster {
     const world = { genesis, scheduler, network, trace, crypto, onDown, keeping: keepingOf(plan) };
     this.#options = options;
     this.trace = trace;
-    this.#bounds = options.seed === undefined ? undefined : drawBounds(options.seed, trace);
+    this.bounds = options.seed === undefined ? undefined : drawBounds(options.seed, trace);
     this.network = network;
     this.#openClient = openTransport;
     this.#membership = genesis;
@@ -87,20 +92,35 @@ export class ShardedCluster {
       onPart: (group, part) => this.#onPart(group, part),
     });
     this.keys = plan.transport === "encrypted" ? keysOfNodes(everybody.members.length, crypto) : [];
-    const wired = wiredMembers(everybody, { ...world, random, openTransport }, (index, member) => ({
+    const addresses = everybody.members.map(({ address }) => address);
+    this.deliveries = new Deliveries({ crypto, nowMs: () => scheduler.nowMs, members: addresses });
+    const slots = options.seed !== undefined && {
+      oracle: new SlotOracle(crypto, () => this.members.map(({ disk }) => disk)),
+    };
+    const wired = wiredMembers(everybody, { ...world, random, ...slots }, (index, member) => ({
       keys: this.keys[index],
       hasOperator: true,
+      openGateway: (host) => options.openGateway?.(member(), host),
       clockRate: plan.clockRates[index],
       electionTimeoutMs: plan.electionTimeoutsMs[index],
       sizes: plan.sizes,
-      bounds: this.#bounds,
+      bounds: this.bounds,
       onStep: (_name, step) => this.#onStep(member(), step),
       onCrash: () => {
-        for (const protocol of this.#protocols.values()) protocol.onDeath(index);
+        for (const oracle of this.#oracles.values()) oracle.onDeath(index);
+        this.deliveries.onDeath(member().address);
       },
+      onLog: (event, fields) => {
+        for (const { compactions } of this.#oracles.values()) compactions.onLog(event, fields);
+      },
+      openTransport:
+        options.seed === undefined
+          ? openTransport
+          : this.deliveries.tap(openTransport, present(addresses[index], "the member exists")),
     }));
     this.members = Array.from(wired, (member) => {
       member.storage.pace = plan.pace;
+      member.host.jumpWallClock(options.wallAheadMs ?? 0);
       scheduler.after(random.below(300), () => member.start());
       return member;
     });
@@ -117,8 +137,8 @@ export class ShardedCluster {
     return this.members.filter(({ id }) => memberOf(this.#membership, id) !== undefined);
   }
 
-  protocolOf(group: GroupId): ProtocolOracle {
-    return present(this.#protocols.get(group), "a group begins in the map");
+  oracleOf(group: GroupId): GroupOracle {
+    return present(this.#oracles.get(group), "a group begins in the map");
   }
 
   /** A client machine. */
@@ -142,7 +162,7 @@ export class ShardedCluster {
       timers: host,
       random: random.fork(),
       crypto,
-      bounds: this.#bounds,
+      bounds: this.bounds,
     };
   }
 
@@ -166,22 +186,31 @@ export class ShardedCluster {
   }
 
   #watch(group: GroupId, genesis: Membership): void {
-    const names = this.members.map(({ name }) => `${name} in group ${group}`);
-    const diskOf = (index: number) => present(this.members[index], "the member exists").disk;
-    this.#protocols.set(group, new ProtocolOracle({ names, group, genesis, diskOf }));
+    const { members, ledger, scheduler } = this;
+    const { clockRates } = this.#options.plan;
+    const trueMs = (): number => scheduler.nowMs;
+    this.#oracles.set(
+      group,
+      new GroupOracle({
+        group,
+        genesis,
+        members,
+        ledger,
+        clockRates,
+        trueMs,
+        isSeed: this.#options.seed !== undefined,
+      }),
+    );
   }
 
   #onStep(member: Member, step: Step): void {
     this.#options.observer?.onStep(this.scheduler.nowMs, member.name, step);
-    this.protocolOf(step.group).onStep(member.id - 1, step);
-    if (step.input.kind === "propose") this.#onProposed(step.group, step.input.bytes);
-    for (const entry of step.effects.chosen) {
-      const batch = this.ledger.onChosen(step.group, entry);
-      const { timeMs } = this.ledger.replicaOf(step.group).machine;
-      if (batch) this.#expiries.get(step.group)?.onApplied(entry.slot, batch, timeMs);
-      for (const { id, members } of this.ledger.map.groups)
-        if (!this.#protocols.has(id)) this.#watch(id, fixedMembership(members));
-    }
+    this.oracleOf(step.group).onStep(member, step);
+    if (step.effects.chosen.length > 0)
+      for (const group of this.ledger.map.groups.filter(({ id }) => !this.#oracles.has(id))) {
+        this.#watch(group.id, fixedMembership(group.members));
+        this.#options.onGroup?.(group);
+      }
     if (step.group !== ROOT_GROUP || step.view.epoch <= this.#membership.epoch) return;
     const before = this.present;
     this.#membership = member.groups[0]?.consensus.membership ?? this.#membership;
@@ -196,17 +225,6 @@ export class ShardedCluster {
       joined.isInvited = true;
       this.scheduler.after(0, () => joined.start());
     }
-  }
-
-  #onProposed(group: GroupId, bytes: Uint8Array): void {
-    const batch = group === ROOT_GROUP ? undefined : decodeBatch(bytes);
-    if (typeof batch !== "object") return;
-    const { clockRates } = this.#options.plan;
-    const make = () => new EarlyExpiryOracle(Math.max(...clockRates, 1), HEARTBEAT_DELAY_MS_MAX);
-    getOrSet(this.#expiries, group, make).onProposed(
-      batch,
-      this.scheduler.nowMs + leaptMs(this.members, clockRates),
-    );
   }
 
   #onPart(group: GroupId, part: MovePart): void {

@@ -1,7 +1,9 @@
 import { equalBytes, toHex } from "../../core/base/bytes.ts";
-import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
+import type { Failure } from "../../core/base/errors.ts";
+import { type GroupId, ROOT_GROUP, type Slot, slot as slotAt } from "../../core/base/ids.ts";
 import { SLOT_KEYS_MAX } from "../../core/base/limits.ts";
 import type { Crypto } from "../../core/base/seams.ts";
+import type { RequestId } from "../../core/calls/request-id.ts";
 import { dooms } from "../../core/kv/clearings.ts";
 import type { Batch, Command, RequestIdentity, Result } from "../../core/kv/command.ts";
 import { changedKeysMax, keysOfOperation } from "../../core/kv/command.ts";
@@ -13,13 +15,16 @@ import { keyText, textBytes } from "../../core/kv/key-text.ts";
 import type { CommandOutcome } from "../../core/kv/outcome.ts";
 import type { ShardMap } from "../../core/kv/shards/map.ts";
 import type { MovePart } from "../../core/kv/shards/owned-shards.ts";
+import { isInScope, type Scope } from "../../core/kv/shards/shard.ts";
 import { writeRefusal } from "../../core/kv/shards/write-refusal.ts";
 import type { ChosenEntry } from "../../core/paxos/effects.ts";
 import { equalValues, type Value } from "../../core/paxos/value.ts";
 import { decodeBatch } from "../../core/wire/commands/command-codec.ts";
 import { getOrSet } from "../maps.ts";
+import { Changes, type Execution } from "../oracles/changes.ts";
 import { equalData } from "../oracles/equal-data.ts";
 import { demand } from "../oracles/violation.ts";
+import { GroupLog } from "./group-log.ts";
 import { LoneReplica } from "./lone-replica.ts";
 import { checkNextMap, checkOwners } from "./map-rules.ts";
 import { familyOf, type GroupTime, Reference } from "./reference.ts";
@@ -40,6 +45,12 @@ export interface LedgerOptions {
  */
 export class Ledger {
   readonly reference: Reference;
+  readonly #changes: Changes;
+  /** The first execution of each request, in the ledger's order. */
+  readonly #executions = new Map<Slot, readonly Execution[]>();
+  readonly #logs = new Map<GroupId, GroupLog>();
+  /** The requests whose results were lost with their group, and which a retry may execute again. */
+  readonly #forgotten = new Map<string, CommandOutcome>();
   readonly #options: LedgerOptions;
   readonly #replicas = new Map<GroupId, LoneReplica>();
   /** Keyed by group and slot. */
@@ -59,6 +70,15 @@ export class Ledger {
   constructor(options: LedgerOptions) {
     this.#options = options;
     this.reference = new Reference(options.author);
+    const executions = this.#executions;
+    const root = this.logOf(ROOT_GROUP);
+    this.#changes = new Changes({
+      executions,
+      metaAt: (watermark) => root.metaAt(watermark),
+      get watermark() {
+        return executions.size + 1;
+      },
+    });
   }
 
   get map(): ShardMap {
@@ -74,12 +94,14 @@ export class Ledger {
     return getOrSet(this.#replicas, group, () => new LoneReplica(group, this.#options.crypto));
   }
 
-  /** Returns the slot's batch, if it has one and no member has learned it before. */
-  onChosen(group: GroupId, { slot, value }: ChosenEntry): Batch | undefined {
+  logOf(group: GroupId): GroupLog {
+    return getOrSet(this.#logs, group, () => new GroupLog());
+  }
+
+  onChosen(group: GroupId, { slot, value }: ChosenEntry): void {
     const place = `slot ${slot} of group ${group}`;
     const known = this.#values.get(place);
-    if (known !== undefined)
-      return void demand(equalValues(known, value), "I1 one value per slot", () => place);
+    if (known !== undefined) return demand(equalValues(known, value), "I1 one value per slot", () => place);
     this.#values.set(place, value);
     const replica = this.replicaOf(group);
     const batch = value.kind === "batch" ? decodeBatch(value.bytes) : undefined;
@@ -90,7 +112,7 @@ export class Ledger {
     );
     const { ownedShards } = replica.machine;
     const { map, held, part } = ownedShards;
-    if (batch === undefined) replica.apply(undefined);
+    if (batch === undefined) this.logOf(group).add(replica.apply(undefined).effects);
     else this.#apply(replica, batch);
     if (ownedShards.map !== map) checkNextMap(map, ownedShards.map, this.#epoch);
     for (const { id, isLost } of ownedShards.map.groups) if (isLost) this.#lost.add(id);
@@ -102,22 +124,45 @@ export class Ledger {
         ),
       );
     if (ownedShards.part !== undefined && ownedShards.part !== part) this.#onPart(replica, ownedShards.part);
-    return batch;
   }
 
   #onPart(replica: LoneReplica, part: MovePart): void {
     this.#options.onPart(replica.machine.ownedShards.group, part);
     if (part.kind !== "adopted") return;
     this.reference.onMoved(part.move);
-    if (this.#lost.has(part.move.from)) this.reference.acceptLoss(part.move, replica);
+    if (this.#lost.has(part.move.from)) this.#acceptLoss(part.move, replica);
     else this.#checkTarget(replica);
+  }
+
+  #acceptLoss(scope: Scope, replica: LoneReplica): void {
+    this.reference.acceptLoss(scope, replica);
+    for (const [id, { operation, outcome }] of this.#executed) {
+      const isRange = operation.kind === "delete-shards";
+      if (!isRange && !keysOfOperation(operation).some(({ start }) => isInScope(start, scope))) continue;
+      this.#forgotten.set(id, outcome);
+      this.#executed.delete(id);
+    }
+  }
+
+  onSent(command: Command): void {
+    this.#changes.onSent(command, "");
+  }
+
+  /** Called when a write failure is reported to its caller. */
+  onCallFailed(id: RequestId, failure: Failure): void {
+    if (!this.#forgotten.has(idOf(id))) this.#changes.onCallFailed(id, "", failure);
+  }
+
+  /** Checks that no request was executed after its caller was told that it was not. */
+  finish(): void {
+    this.#changes.finish();
   }
 
   /** Checks a result that a client has received. */
   checkAnswer(identity: RequestIdentity, result: Result): void {
-    const outcome = this.#executed.get(idOf(identity))?.outcome;
+    const outcomes = [this.#executed.get(idOf(identity))?.outcome, this.#forgotten.get(idOf(identity))];
     demand(
-      outcome?.kind === "result" && equalData(outcome.result, result),
+      outcomes.some((outcome) => outcome?.kind === "result" && equalData(outcome.result, result)),
       "an answer matches its execution",
       () => `request ${idOf(identity)}, a ${result.kind}`,
     );
@@ -152,6 +197,7 @@ export class Ledger {
       .dueKeys(Math.max(machine.timeMs, batch.stampMs))
       .filter((key) => machine.ownedShards.serves(textBytes(key)));
     const { effects, outcomes } = replica.apply(batch);
+    this.logOf(machine.ownedShards.group).add(effects);
     const { timeMs } = machine;
     const fits =
       batch.commands.reduce((keys, { operation }) => keys + changedKeysMax(operation), 0) < SLOT_KEYS_MAX;
@@ -188,6 +234,8 @@ export class Ledger {
     for (const [index, command] of batch.commands.entries()) {
       const outcome = outcomes[index];
       if (outcome === undefined || !this.#isExecution(command, outcome, bindings?.[index])) continue;
+      if (!this.#forgotten.has(idOf(command.identity)))
+        this.#executions.set(slotAt(this.#executions.size + 1), [{ slot: effects.slot, command, outcome }]);
       followClearings((key) =>
         keysOfOperation(command.operation).some(({ start }) => equalBytes(start, key)),
       );
@@ -263,6 +311,6 @@ export class Ledger {
   }
 }
 
-function idOf({ client, sequence }: RequestIdentity): string {
+function idOf({ client, sequence }: Pick<RequestIdentity, "client" | "sequence">): string {
   return `${toHex(client)}.${sequence}`;
 }

@@ -5,6 +5,7 @@ import type { ShardedPrefix, ShardGroup, ShardMap } from "../../core/kv/shards/m
 import { ALL_HOME, hasSwitched, misplacedCount, shardsByGroup } from "../../core/kv/shards/map.ts";
 import type { OwnedShards } from "../../core/kv/shards/owned-shards.ts";
 import { entryFor, SHARD_COUNT, shardsIn } from "../../core/kv/shards/shard.ts";
+import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { demand } from "../oracles/violation.ts";
 
 /** Invariants for shard maps, owners and leaders. Each throws a Violation. */
@@ -59,6 +60,26 @@ export function checkSpread(sharded: ShardedPrefix, count: number): void {
     misplacedCount(sharded) === least,
     "a spread moves as little as possible",
     () => `${misplacedCount(sharded)} shards move, but ${least} would be enough`,
+  );
+}
+
+/** Every member of a group votes in it, so only an operator may put one on a learner. That pins the group. */
+export function checkHosts({ id, members, isPinned }: ShardGroup, cluster: Membership): void {
+  const learner = cluster.members.find((node) => node.role === "learner" && members.includes(node.id));
+  demand(
+    isPinned || learner === undefined,
+    "no group is placed on a learner",
+    () => `group ${id} is on ${learner?.name}`,
+  );
+}
+
+/** The operator asks only for groups of three or five. A settled group is smaller only if it has every voter. */
+export function checkSize({ id, members }: ShardGroup, cluster: Membership): void {
+  const hasAll = cluster.members.every((node) => node.role !== "voter" || members.includes(node.id));
+  demand(
+    members.length === 3 || members.length === 5 || hasAll,
+    "a group regains its size",
+    () => `group ${id} is on the nodes ${members.join()}`,
   );
 }
 

@@ -2,16 +2,21 @@ import type { ClientSystem } from "../../client/calls/links.ts";
 import { Client } from "../../client/client.ts";
 import { present } from "../../core/base/assert.ts";
 import { hasCode } from "../../core/base/errors.ts";
-import { ROOT_GROUP } from "../../core/base/ids.ts";
-import { decodeCommand } from "../../core/wire/commands/command-codec.ts";
+import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
+import { parseRequestId } from "../../core/calls/request-id.ts";
+import { groupOf, isLost } from "../../core/kv/shards/map.ts";
+import { HttpClient } from "../apis/http-client.ts";
+import type { SimulatedGateway } from "../apis/simulated-gateway.ts";
 import { tapped } from "../oracles/client-tap.ts";
 import type { History } from "../oracles/history/history.ts";
 import { demand } from "../oracles/violation.ts";
+import { LastingBackup } from "../workload/lasting-backup.ts";
 import { RepeatedChanges } from "../workload/repeated-changes.ts";
 import { asRefusal } from "../workload/retries.ts";
 import type { Host } from "../world/host.ts";
 import type { ClientProgram } from "../world/nemesis.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
+import { ShardAnswers } from "./answers.ts";
 import type { ShardedCluster } from "./cluster.ts";
 import { FAMILIES, PREFIXES } from "./plan.ts";
 import { REQUESTS, type RequestKind, Requests } from "./requests.ts";
@@ -29,10 +34,11 @@ const MIX: readonly RequestKind[] = [
   "get",
 ];
 const OF_THE_PAST: readonly RequestKind[] = ["past", "at", "large-delete"];
-const CHANCE = { script: 0.05, duplicate: 0.05, watchPause: 0.02 } as const;
+const CHANCE = { script: 0.05, duplicate: 0.05, watchPause: 0.02, httpRequest: 0.2, httpWatch: 0.6 } as const;
 /** The maximum number of outstanding requests. */
 const OUTSTANDING_MAX = 8;
 const PAUSE_MS_MAX = 1500;
+const BACKUP_PAUSE_MS_MAX = 10_000;
 /** Errors that injected faults can never cause for this workload. */
 const MISUSES: readonly string[] = ["cross_shard", "bad_request", "sequence_reused", "forbidden"];
 /**
@@ -47,6 +53,9 @@ export interface ShardProgramOptions {
   readonly history: History;
   readonly isWatching: boolean;
   readonly hasFaults: boolean;
+  readonly gateways: readonly SimulatedGateway[];
+  /** Set if the machine runs a backup. */
+  readonly backupId: number | undefined;
 }
 
 /** A client machine: one long-lived client, an optional watch, and short-lived clients with no cached map. */
@@ -59,6 +68,8 @@ export class ShardProgram implements ClientProgram {
   watched: WatchCheck | undefined;
   readonly #options: ShardProgramOptions;
   #client: Client | undefined;
+  /** Undefined without gateways. */
+  readonly #http: HttpClient | undefined;
   readonly #duplicates: RepeatedChanges;
 
   constructor(name: string, options: ShardProgramOptions) {
@@ -71,13 +82,18 @@ export class ShardProgram implements ClientProgram {
       count: (event) => options.cluster.trace.count(event),
     });
     this.#duplicates = this.#newListener();
+    const { cluster, gateways, random } = options;
+    const count = (event: string): void => cluster.trace.count(event);
+    const caller = { host: this.host, scheduler: cluster.scheduler, random, gateways, count };
+    this.#http = gateways.length > 0 ? new HttpClient(caller) : undefined;
   }
 
   start(): void {
     if (this.host.state !== "down") return;
-    const { cluster, isWatching } = this.#options;
+    const { cluster, isWatching, backupId } = this.#options;
     this.host.start(() => {
       this.#client = this.#newClient();
+      if (backupId !== undefined) this.#keepBackingUp(backupId).catch(cluster.scheduler.fail);
       if (isWatching) this.#keepWatching().catch(cluster.scheduler.fail);
     });
   }
@@ -105,13 +121,18 @@ export class ShardProgram implements ClientProgram {
   request(family: string): void {
     if (this.outstanding >= OUTSTANDING_MAX) return;
     const { random } = this.#options;
-    if (random.isLucky(CHANCE.script)) this.attempt(() => this.#runScript(family));
+    const http = this.#http;
+    if (http && random.isLucky(CHANCE.httpRequest)) this.attempt(() => this.#makeOverHttp(http, family));
+    else if (random.isLucky(CHANCE.script)) this.attempt(() => this.#runScript(family));
     else if (random.isLucky(CHANCE.duplicate)) this.attempt(() => this.#sendDuplicate(this.#duplicates));
     else this.attempt((client) => this.#make(client, random.pick(MIX), family));
   }
 
   async #make(client: Client, kind: RequestKind, family: string): Promise<void> {
     await this.requests.make(client, kind, family).catch((thrown) => {
+      const { requestId = "", failure } = asRefusal(thrown);
+      const id = parseRequestId(requestId);
+      if (id !== undefined) this.#options.cluster.ledger.onCallFailed(id, failure);
       // Because of clock skew, one group's time may be in the future for another.
       const isOutside = hasCode(thrown, "compacted") || (kind === "at" && hasCode(thrown, "bad_request"));
       if (!OF_THE_PAST.includes(kind) || !isOutside) this.#checkRefusal(`${kind} of ${family}`, thrown);
@@ -119,6 +140,15 @@ export class ShardProgram implements ClientProgram {
     });
     this.answered++;
     this.#options.cluster.trace.count(`call:${kind}`);
+  }
+
+  async #makeOverHttp(http: HttpClient, family: string): Promise<void> {
+    await this.requests.makeOverHttp(http, family).catch((thrown) => {
+      // This client also gives up on a healthy node.
+      if (!hasCode(thrown, "timeout")) this.#checkRefusal(`an HTTP request for ${family}`, thrown);
+      throw thrown;
+    });
+    this.answered++;
   }
 
   #checkRefusal(what: string, thrown: unknown): void {
@@ -160,6 +190,34 @@ export class ShardProgram implements ClientProgram {
     );
   }
 
+  async #keepBackingUp(backupId: number): Promise<never> {
+    const { cluster, random } = this.#options;
+    // A mark has no key, so every group would execute its duplicate.
+    const client = this.#newClient(this.#newListener());
+    const backup = new LastingBackup(backupId, {
+      client,
+      count: (name) => cluster.trace.count(name),
+      readMap: async () => (await client.shards.view()).map,
+      checkGap: (from, { revisions }) => {
+        const { map } = cluster.ledger;
+        // The changes of a group end with it. In a move, a backup may also need a group that it has not marked yet.
+        const isExplained = Array.from({ length: map.nextGroup }, (_, id) => id as GroupId).some(
+          (id) =>
+            id !== ROOT_GROUP &&
+            (groupOf(map, id) === undefined ||
+              isLost(map, id) ||
+              cluster.oracleOf(id).compactions.hasOverridden(revisions.get(id) ?? 0)),
+        );
+        if (!isExplained)
+          cluster.oracleOf(ROOT_GROUP).compactions.checkGap(from, revisions.get(ROOT_GROUP) ?? 0);
+      },
+    });
+    for (;;) {
+      await backup.cycle().catch(asRefusal);
+      await this.host.sleep(random.below(BACKUP_PAUSE_MS_MAX));
+    }
+  }
+
   async #keepWatching(): Promise<never> {
     const { cluster, random } = this.#options;
     for (;;) {
@@ -167,13 +225,18 @@ export class ShardProgram implements ClientProgram {
         random.pick(["", ...PREFIXES, random.pick(FAMILIES)]),
         cluster.ledger.reference,
       );
-      await this.#watch(this.watched).catch((thrown) => {
+      const http = this.#http && random.isLucky(CHANCE.httpWatch) ? this.#http : undefined;
+      await (http ? this.#watchOverHttp(http, this.watched) : this.#watch(this.watched)).catch((thrown) => {
         cluster.trace.add(this.host.name, `watch:${asRefusal(thrown).failure.code}`);
         this.#checkRefusal(`the watch of '${this.watched?.prefix}'`, thrown);
       });
       this.watched = undefined;
       await this.host.sleep(random.below(PAUSE_MS_MAX));
     }
+  }
+
+  async #watchOverHttp(http: HttpClient, check: WatchCheck): Promise<void> {
+    for await (const event of http.watch(check.prefix)) check.onEvent(event);
   }
 
   /** Occasionally closes the watch, and resumes from its cursor on a client with no cached map. */
@@ -207,23 +270,15 @@ export class ShardProgram implements ClientProgram {
     return this.#watch(check, watch.cursor);
   }
 
-  #newClient(): Client {
+  #newClient(listener = this.#duplicates): Client {
     return new Client(
-      { endpoints: this.#options.cluster.present.map(({ address }) => address) },
-      this.#seams(this.#duplicates),
+      { endpoints: this.#options.cluster.members.map(({ address }) => address) },
+      this.#seams(listener),
     );
   }
 
   #newListener(): RepeatedChanges {
-    return new RepeatedChanges({
-      onRequest: (request) => ({ request, watermark: 0 }),
-      onReply: ({ request }, { body }) => {
-        if (request.kind !== "mutate" || body.kind !== "result") return;
-        const command = decodeCommand(request.command);
-        if (typeof command !== "string")
-          this.#options.cluster.ledger.checkAnswer(command.identity, body.result);
-      },
-    });
+    return new RepeatedChanges(new ShardAnswers(this.#options.cluster));
   }
 
   #seams(listener: RepeatedChanges): ClientSystem {

@@ -5,6 +5,7 @@ import { ALL_HOME } from "../../core/kv/shards/map.ts";
 import type { MapChange } from "../../core/kv/shards/map-change.ts";
 import { GROUP_SIZE, removalPlan, replacementPlan } from "../../core/kv/shards/plans.ts";
 import { entryFor, shardOf } from "../../core/kv/shards/shard.ts";
+import { memberOf } from "../../core/paxos/membership/membership-step.ts";
 import type { ShardView } from "../../core/wire/clients/shard-codec.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import type { ShardedCluster } from "./cluster.ts";
@@ -57,7 +58,13 @@ export class RandomOperator {
   #changes(order: Order, prefixText: string, { map, nodes }: ShardView): readonly MapChange[] {
     const random = this.#random;
     const groups = map.groups.filter(({ isRetired }) => !isRetired).map(({ id }) => id);
-    const wanted = { members: this.#someOf(nodes.map(({ id }) => id)), isPinned: random.isLucky(0.5) };
+    const members = this.#someOf(nodes.map(({ id }) => id));
+    const hasLearner = members.some((id) => memberOf(this.#cluster.membership, id)?.role === "learner");
+    const wanted = {
+      members,
+      isPinned: random.isLucky(0.5) || hasLearner,
+      size: members.length < GROUP_SIZE ? GROUP_SIZE : 0,
+    };
     if (order === "cancel") return [{ kind: "cancel-moves" }];
     if (order === "add-group" || groups.length === 0) return [{ kind: "add-group", ...wanted }];
     if (order === "replace-group") return replacementPlan(map, random.pick(groups), wanted);
@@ -75,7 +82,7 @@ export class RandomOperator {
   }
 
   #someOf(nodes: NodeId[]): readonly NodeId[] {
-    const size = this.#random.pick([GROUP_SIZE, GROUP_SIZE, 5]);
+    const size = this.#random.pick([GROUP_SIZE, GROUP_SIZE, nodes.length < 5 ? GROUP_SIZE : 5]);
     while (nodes.length > size) nodes.splice(this.#random.below(nodes.length), 1);
     return nodes;
   }

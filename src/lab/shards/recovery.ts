@@ -2,16 +2,18 @@ import type { Client } from "../../client/client.ts";
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { type GroupId, type NodeId, ROOT_GROUP } from "../../core/base/ids.ts";
 import { keyText } from "../../core/kv/key-text.ts";
-import { misplacedCount } from "../../core/kv/shards/map.ts";
+import { groupOf, misplacedCount } from "../../core/kv/shards/map.ts";
 import { placementPlan } from "../../core/kv/shards/placement.ts";
 import { demand } from "../oracles/violation.ts";
+import { loseMinority } from "../swarm/bare-majority.ts";
 import type { ShardedCluster } from "./cluster.ts";
-import { areLeadersEven } from "./map-rules.ts";
+import { areLeadersEven, checkSize } from "./map-rules.ts";
 import { FAMILIES } from "./plan.ts";
 import type { ShardWorld } from "./world.ts";
 
 /** The timeout per stage. Placement and group deletion have deliberate delays, on clocks that may be slow. */
 const STAGE_MS_MAX = 90_000;
+const REPAIRS_MS_MAX = 3 * STAGE_MS_MAX;
 
 /** Returns the remaining problems, if any. */
 type Complaints = () => readonly string[];
@@ -23,6 +25,13 @@ export async function recoverShards(world: ShardWorld): Promise<void> {
   const waiting: Complaints = () =>
     programs.filter(({ outstanding }) => outstanding > 0).map(({ host }) => `${host.name} waits`);
   world.heal();
+  await awaitRule(
+    cluster,
+    "every repair ends",
+    () => (world.rareEvents?.current ? [world.rareEvents.current] : []),
+    REPAIRS_MS_MAX,
+  );
+  await world.writeWhile(loseMinority(withRemaining(world)));
   await awaitRule(cluster, "I42 every request is answered", waiting);
   await awaitMoves(cluster);
   await awaitRule(cluster, "I25 everything with a time to live expires", () =>
@@ -34,8 +43,17 @@ export async function recoverShards(world: ShardWorld): Promise<void> {
   await awaitRule(cluster, "a watch misses nothing", () =>
     programs.flatMap(({ watched }) => watched?.untold ?? []),
   );
-  for (const program of programs) program.kill();
-  await awaitOrder(cluster);
+  for (const program of [...programs, ...world.gateways]) program.kill();
+  // After a restart, a node keeps retired groups for a backup for up to ten minutes.
+  await (world.plan.hasBackup ? awaitIdle(cluster) : awaitOrder(cluster));
+  for (const group of cluster.ledger.map.groups.filter(({ isRetired }) => !isRetired))
+    checkSize(group, cluster.membership);
+}
+
+function withRemaining({ cluster, plan, random, history }: ShardWorld): Parameters<typeof loseMinority>[0] {
+  const { members, present: remaining, trace, scheduler } = cluster;
+  const runFor = cluster.runFor.bind(cluster);
+  return { members, remaining, trace, scheduler, plan, random, history, runFor };
 }
 
 /** Waits until every shard has reached its target, and every group is hosted on current members. */
@@ -63,6 +81,10 @@ export function awaitMoves(cluster: ShardedCluster): Promise<void> {
 export async function awaitOrder(cluster: ShardedCluster): Promise<void> {
   await awaitRule(cluster, "retired groups are deleted", () => leftovers(cluster));
   await awaitRule(cluster, "leaders are spread evenly", () => unevenLeaders(cluster));
+  await awaitIdle(cluster);
+}
+
+async function awaitIdle(cluster: ShardedCluster): Promise<void> {
   await awaitRule(cluster, "idle groups quiesce", () =>
     cluster.present.flatMap((member) =>
       (member.status()?.groups ?? [])
@@ -73,6 +95,7 @@ export async function awaitOrder(cluster: ShardedCluster): Promise<void> {
   await awaitRule(cluster, "I42 all replicas catch up", () => laggards(cluster));
   for (const { name, groups } of cluster.present) {
     for (const { id, state } of groups) {
+      if (id !== ROOT_GROUP && groupOf(cluster.ledger.map, id)?.isRetired !== false) continue;
       const who = `group ${id} at ${name}`;
       cluster.ledger.reference.checkReplica(who, state);
       const served = [...state.reader.range(EMPTY_BYTES, undefined)].filter(([key]) =>
@@ -87,8 +110,13 @@ export async function awaitOrder(cluster: ShardedCluster): Promise<void> {
   }
 }
 
-async function awaitRule(cluster: ShardedCluster, rule: string, complaints: Complaints): Promise<void> {
-  await cluster.runFor(STAGE_MS_MAX, () => complaints().length === 0);
+async function awaitRule(
+  cluster: ShardedCluster,
+  rule: string,
+  complaints: Complaints,
+  withinMs = STAGE_MS_MAX,
+): Promise<void> {
+  await cluster.runFor(withinMs, () => complaints().length === 0);
   demand(complaints().length === 0, rule, () =>
     [complaints().join("; "), ...replicaLines(cluster)].join("\n"),
   );

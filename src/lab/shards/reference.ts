@@ -59,6 +59,8 @@ export class Reference {
   readonly #readAtMs = new Map<string, number>();
   /** The keys that a range delete has yet to remove. */
   readonly #doomed = new Map<string, Effective>();
+  /** The keys that were in a lost group. */
+  readonly lostKeys = new Set<string>();
   #moment = 0;
   /** The position of the last time reset. Versions up to it are treated as older than any timestamp. */
   #resetMoment = 0;
@@ -203,6 +205,8 @@ export class Reference {
       if (record === undefined) store?.remove(key);
       else store?.correct(key, record);
       store?.setEnd(key, machine.expiries.of(key));
+      this.#doomed.delete(key);
+      this.lostKeys.add(key);
       this.#add(key, machine.revision, record, {});
       this.#readAtMs.delete(key);
     }

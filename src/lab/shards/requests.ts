@@ -1,6 +1,7 @@
 import type { Client } from "../../client/client.ts";
 import type { KeyRecord } from "../../core/kv/key-record.ts";
-import { keyText } from "../../core/kv/key-text.ts";
+import { keyText, textBytes } from "../../core/kv/key-text.ts";
+import type { Api } from "../apis/api.ts";
 import { equalData } from "../oracles/equal-data.ts";
 import type { Action, History, OpenOperation, Outcome } from "../oracles/history/history.ts";
 import { demand } from "../oracles/violation.ts";
@@ -18,6 +19,7 @@ export const REQUESTS = [
   "touch",
   "delete",
   "get",
+  "stale",
   "past",
   "at",
   "history",
@@ -29,6 +31,7 @@ export const REQUESTS = [
 export type RequestKind = (typeof REQUESTS)[number];
 
 const TTLS_MS = [100, 400, 3000, 8000] as const;
+const STALENESS_MS = [20, 300, 2000] as const;
 /** Small enough that a range delete's slot also has room for expiries. */
 const DELETED_MAX = 500;
 /** Range deletes target this prefix, so it holds no registers. */
@@ -86,6 +89,8 @@ export class Requests {
         return client.delete(key, { previous: true });
       case "get":
         return this.#get(client, key);
+      case "stale":
+        return this.#getStale(client, key);
       case "past":
         return this.#getPast(client, key);
       case "at":
@@ -102,6 +107,38 @@ export class Requests {
         return family.startsWith(DELETED_PREFIX)
           ? this.#deleteRange(client, DELETED_PREFIX, { stepKeys: 1 })
           : new LargeDelete({ ...this.#options, client, prefix: `${family}l/${value}/` }).run();
+    }
+  }
+
+  /** Like `make`, for a random request of the HTTP API. */
+  async makeOverHttp(http: Api, family: string): Promise<unknown> {
+    const { reference, random, name } = this.#options;
+    const key = `${family}p`;
+    const since = reference.moment;
+    const kind = random.pick(["get", "put", "put", "list"]);
+    if (kind === "get") return reference.checkRead(key, (await http.get(key)).record, since);
+    if (kind === "list") return this.#list(http, random.pick([family, ...PREFIXES]));
+    const value = textBytes(`${name}.${++this.#values}`);
+    const { revision } = await http.put(key, value);
+    const puts = reference.versionsOf(key).filter(({ record }) => equalData(record?.value, value));
+    return demand(
+      reference.lostKeys.has(key) || (puts.length === 1 && puts[0]?.revision === revision),
+      "I20 a request is executed once",
+      () =>
+        `${key} was put at ${puts.map((put) => put.revision).join(" and ")}, and answered with ${revision}`,
+    );
+  }
+
+  async #list(http: Api, prefix: string): Promise<void> {
+    const { reference } = this.#options;
+    const since = reference.moment;
+    const { items, more } = await http.list(prefix);
+    const found = new Map(items.map(({ key, record }) => [key, record]));
+    const isCovered = (key: string): boolean => !more || key < (items.at(-1)?.key ?? "");
+    for (const key of new Set([...found.keys(), ...reference.keys(prefix).filter(isCovered)])) {
+      // If a key existed during a list without values, so did its last record.
+      const last = reference.versionsOf(key).findLast(({ record }) => record !== undefined)?.record;
+      reference.checkRead(key, found.has(key) ? (found.get(key) ?? last) : undefined, since);
     }
   }
 
@@ -141,6 +178,16 @@ export class Requests {
       minRevision === undefined ? {} : { consistency: "stale", minRevision },
     );
     reference.checkRead(key, record, since);
+  }
+
+  /** `ShardAnswers` checks the bound. */
+  async #getStale(client: Client, key: string): Promise<void> {
+    const { reference, random } = this.#options;
+    const { record } = await client.get(key, {
+      consistency: "stale",
+      maxStalenessMs: random.pick(STALENESS_MS),
+    });
+    reference.checkRead(key, record, 0);
   }
 
   async #getPast(client: Client, key: string): Promise<void> {

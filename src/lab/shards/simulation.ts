@@ -1,6 +1,8 @@
+import { checkAlarms } from "../oracles/alarms.ts";
 import { judgeKeys } from "../oracles/history/judgement.ts";
 import { resultOf, type SimulationOptions, type SimulationResult } from "../simulation.ts";
 import { recoverShards } from "./recovery.ts";
+import { Restore } from "./restore.ts";
 import { ShardWorld } from "./world.ts";
 
 /** Runs one seed that moves shards under fault injection, followed by a period in which the cluster must recover. */
@@ -18,5 +20,17 @@ async function runPhases(world: ShardWorld): Promise<void> {
   world.begin();
   await world.cluster.runFor(world.plan.faultsForMs);
   await recoverShards(world);
-  judgeKeys(world.history);
+  judge(world);
+  const snapshot = world.rareEvents?.snapshot;
+  if (snapshot !== undefined) await new Restore(world, snapshot).run();
+}
+
+function judge({ cluster: { ledger, deliveries, members }, history, healedMs }: ShardWorld): void {
+  judgeKeys(
+    history,
+    [...history.keys()].filter((key) => !ledger.reference.lostKeys.has(key)),
+  );
+  ledger.finish();
+  deliveries.finish(healedMs);
+  checkAlarms(members.filter(({ isLost }) => !isLost));
 }

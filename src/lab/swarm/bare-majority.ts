@@ -2,6 +2,12 @@ import { ServiceOracle } from "../oracles/service.ts";
 import type { Member } from "../world/member.ts";
 import type { SwarmWorld } from "./world.ts";
 
+/** A cluster whose clients keep writing. */
+type World = Pick<
+  SwarmWorld,
+  "members" | "remaining" | "runFor" | "trace" | "plan" | "random" | "scheduler" | "history"
+>;
+
 /** Allows for infrequent writes, client backoff, slow clocks and long timeouts. */
 const OUTAGE_MS_MAX = 8_000;
 /** With scaled-down sizes on a slow disk, crash recovery can need hundreds of commits. */
@@ -16,7 +22,7 @@ const CRASH_CHANCE = 0.3;
  * until a bare majority remains, and checks that it serves. Every chosen value is on one of its disks, unless a disk
  * was corrupted; such runs are skipped.
  */
-export async function loseMinority(world: SwarmWorld): Promise<void> {
+export async function loseMinority(world: World): Promise<void> {
   if (world.members.some(hasLostData)) return;
   const findLeader = () => world.remaining.find(leadsSettledMembers);
   await world.runFor(OUTAGE_MS_MAX, () => findLeader() !== undefined);
@@ -38,7 +44,7 @@ export async function loseMinority(world: SwarmWorld): Promise<void> {
   for (const member of lost) member.release();
 }
 
-async function expectWrite(world: SwarmWorld, fault: string, survivors: readonly Member[]): Promise<void> {
+async function expectWrite(world: World, fault: string, survivors: readonly Member[]): Promise<void> {
   const { scheduler, history } = world;
   await world.runFor(LAST_ANSWERS_MS);
   const oracle = new ServiceOracle(() => scheduler.nowMs, OUTAGE_MS_MAX);

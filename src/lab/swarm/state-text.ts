@@ -12,6 +12,7 @@ export function stateText(state: StateRows): string {
 /** Normalize bytes and field order, because rows restored from a snapshot are new objects. */
 function canonical(value: unknown): unknown {
   if (value instanceof Uint8Array) return toHex(value);
+  if (typeof value === "bigint") return value.toString(16);
   if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
   return Object.fromEntries(Object.entries(value).sort(([left], [right]) => (left < right ? -1 : 1)));
 }

@@ -1,5 +1,6 @@
 import { bytesOf } from "../../client/arguments/key-bytes.ts";
 import type { Watch } from "../../client/watches/watch.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import type { Address } from "../../core/base/seams.ts";
 import type { ApiName } from "../apis/api.ts";
 import { EtcdClient } from "../apis/etcd-client.ts";
@@ -140,7 +141,12 @@ export class Session {
   async backUp(backupId: number): Promise<void> {
     const program = this.#program;
     const random = program.context.random.fork();
-    const backup = new LastingBackup(program, backupId);
+    const backup = new LastingBackup(backupId, {
+      client: program.client,
+      count: program.context.count,
+      checkGap: (from, { revisions }) =>
+        program.context.listener.compactions.checkGap(from, revisions.get(ROOT_GROUP) ?? 0),
+    });
     await this.#enrolled;
     while (!this.#isStopping) {
       await program.untilSilenceEnds();

@@ -7,7 +7,7 @@ import { DataDirectoryError } from "../../node/storage/directory/data-directory-
 import { type Environment, PAGE_BYTES } from "../../node/storage/disk.ts";
 import type { InitialIdentity } from "../../node/storage/format/identity-record.ts";
 import { DATA_FILE, LOG_DIRECTORY, STATE_TABLES } from "../../node/storage/format/schema.ts";
-import { groupsOnDisk } from "../../node/storage/group-directory.ts";
+import { groupPath, groupsOnDisk } from "../../node/storage/group-directory.ts";
 import { SIZES, type Sizes } from "../../node/storage/sizes.ts";
 import { GroupState } from "../../node/storage/state/group-state.ts";
 import type { Storage } from "../../node/storage/storage.ts";
@@ -108,10 +108,11 @@ export class MemberDisk {
     return { freeBytes, totalBytes: VOLUME_BYTES, logFileBytes };
   }
 
-  /** Reads the root group's state through the running process. Returns undefined if there is no state, or if it may be damaged. */
-  readState(): StateRows | undefined {
-    const state = this.#storage?.state(ROOT_GROUP);
-    const isDamaged = this.environments("state").some(([, file]) => file.isDamaged);
+  /** Reads a group's state through the running process. Returns undefined if there is no state, or if it may be damaged. */
+  readState(group: GroupId = ROOT_GROUP): StateRows | undefined {
+    const state = this.#storage?.state(group);
+    const path = `${groupPath(DATA_DIRECTORY, group)}/state`;
+    const isDamaged = this.environments().some(([one, file]) => one.startsWith(path) && file.isDamaged);
     return state instanceof GroupState && !isDamaged
       ? StateRows.of(state, state.mark.watermark, state.mark.machine)
       : undefined;

@@ -34,7 +34,7 @@ import { HeardDisks } from "./heard-disks.ts";
 import { Host, ProcessKilled } from "./host.ts";
 import { MemberDisk } from "./member-disk.ts";
 import { observeStorage } from "./observed-storage.ts";
-import { isOfAcceptor, payloadName } from "./payload-names.ts";
+import { isOfAcceptor, isOfRootGroup, payloadName } from "./payload-names.ts";
 import { addressText, type WorldContext } from "./simulated-network.ts";
 import type { Keeping } from "./swarm-plan.ts";
 import { watchedTransport } from "./watched-transport.ts";
@@ -105,6 +105,8 @@ export class Member {
   isAcceptorSilent = false;
   /** While this is set, the messages of this type that the member sends are dropped. */
   lostMessage: keyof typeof MESSAGE_TYPE | undefined;
+  /** While this is set, the root group's protocol messages to this member are dropped. */
+  isDeafToRoot = false;
   /** The number of encrypted client links that this member has closed. */
   closedClients = 0;
   readonly alarms = new Map<string, AlarmKind>();
@@ -290,6 +292,7 @@ export class Member {
           onPayload: (payload) => trace.count(payloadName(payload) ?? "message:unknown"),
           onClose: (remote) => (this.closedClients += remote?.kind === "principal" ? 1 : 0),
           isSwallowed: (payload) => this.#loses(payload),
+          isIgnored: (payload) => this.isDeafToRoot && isOfRootGroup(payload),
         }),
         clock: host,
         timers: host,

@@ -1,3 +1,4 @@
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { decodePeer } from "../../core/wire/members/peer-codec.ts";
 import { MESSAGE_TYPE, payloadKind } from "../../core/wire/payload.ts";
 
@@ -40,6 +41,12 @@ export function isOfAcceptor(payload: Uint8Array): boolean {
     default:
       return false;
   }
+}
+
+/** Whether this payload is a protocol message of the root group. */
+export function isOfRootGroup(payload: Uint8Array): boolean {
+  const decoded = payloadKind(payload) === "peer" ? decodePeer(payload) : undefined;
+  return typeof decoded === "object" && decoded.group === ROOT_GROUP;
 }
 
 function namesByType(): readonly (string | undefined)[] {

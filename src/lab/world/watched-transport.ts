@@ -28,6 +28,8 @@ export interface TransportWatcher {
   readonly afterTick?: (transport: TransportService) => void;
   /** Whether to drop this message silently. */
   readonly isSwallowed?: (payload: Uint8Array) => boolean;
+  /** Whether to drop this payload on its arrival. */
+  readonly isIgnored?: (payload: Uint8Array) => boolean;
 }
 
 /** Wraps a transport. The watcher observes all traffic of the process, and can drop its messages. */
@@ -57,7 +59,7 @@ class WatchedTransport implements TransportService {
         },
         onPayload: (link, payload) => {
           watcher.onPayload(payload, link);
-          handler.onPayload(link, payload);
+          if (!watcher.isIgnored?.(payload)) handler.onPayload(link, payload);
         },
         onOverloaded: (link) => handler.onOverloaded?.(link),
         onRefused: (link) => handler.onRefused?.(link),

@@ -6,12 +6,18 @@ const KEPT = [
   { mutant: "forwarded-write-matched-by-id", seed: 4, rule: /^I20 / },
   { mutant: "read-vote-ignores-shared-votes", seed: 4, rule: /linearizable/ },
   { mutant: "watches-evict-bookmarks", seed: 23, rule: /^I42 every poll/ },
+  { mutant: "group-stamps-with-any-clock", seed: 41, rule: /^I25 nothing expires early/, hasShards: true },
+  { mutant: "recovery-outruns-restore", seed: 12, rule: /^revisions rise across a restore/, hasShards: true },
 ];
 
 t.setTimeout(0);
 
-for (const { mutant, seed, rule } of KEPT)
+for (const { mutant, seed, rule, hasShards } of KEPT)
   t.test(`the simulator's default faults expose the mutant ${mutant}`, async (t) => {
-    const { finding } = await hunt(mutant, { kind: "swarm", first: seed, seeds: 200 });
+    const { finding } = await hunt(mutant, {
+      kind: hasShards ? "shard-swarm" : "swarm",
+      first: seed,
+      seeds: 200,
+    });
     t.match(finding, { kind: "rule", rule }, finding?.text.split("\n")[0] ?? "no seed exposes it");
   });

@@ -2,11 +2,13 @@ import { randomBytes } from "node:crypto";
 import { Directory } from "../../../src/client/calls/directory.ts";
 import { executorOf } from "../../../src/client/calls/target.ts";
 import { present } from "../../../src/core/base/assert.ts";
-import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
+import { type Ballot, ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import { Writer } from "../../../src/core/calls/writer.ts";
 import { Draft } from "../../../src/core/kv/draft.ts";
 import { ExactlyOnce } from "../../../src/core/kv/exactly-once/exactly-once.ts";
 import * as event from "../../../src/core/kv/history/change-record.ts";
+import { Machine } from "../../../src/core/kv/machine.ts";
+import * as revisions from "../../../src/core/kv/operations/advance-revision.ts";
 import * as execution from "../../../src/core/kv/operations/execute.ts";
 import * as location from "../../../src/core/kv/shards/location.ts";
 import { EMPTY_MAP } from "../../../src/core/kv/shards/map.ts";
@@ -19,14 +21,17 @@ import * as walk from "../../../src/core/kv/shards/walk.ts";
 import * as refusals from "../../../src/core/kv/shards/write-refusal.ts";
 import { ClusterClock } from "../../../src/node/runtime/cluster-clock.ts";
 import { CommitQueue } from "../../../src/node/runtime/commit-queue.ts";
+import { BorrowedClock } from "../../../src/node/runtime/groups/borrowed-clock.ts";
 import { Groups } from "../../../src/node/runtime/groups/groups.ts";
 import { LeaderPlacement } from "../../../src/node/runtime/leading/leader-placement.ts";
 import * as shardReads from "../../../src/node/runtime/requests/reads/shard-reads.ts";
+import { ProposalOrder } from "../../../src/node/runtime/requests/writes/proposal-order.ts";
 import { override, overrideGetter } from "../../framework/override.ts";
-import { explorer, type Mutant, SHARD_SWARM, testFile } from "./mutant.ts";
+import { type Detector, explorer, type Mutant, SHARD_SWARM, testFile } from "./mutant.ts";
 
 const MOVE = explorer("shard-move");
 const TIME = explorer("shard-time");
+const RARE_SHARD_SWARM: Detector = { kind: "shard-swarm", seeds: 200 };
 const RETURN = explorer("shard-return");
 
 /** Changes each step of a move before a group takes it. */
@@ -218,6 +223,32 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
         return page && { ...page, release: page.release && { ...page.release, timeMs: 0 } };
       });
     },
+  },
+  {
+    name: "group-stamps-with-any-clock",
+    breaks:
+      "a group's leader stamps with a clock of the root group that is outdated, or has left no trace in its log",
+    detectors: [RARE_SHARD_SWARM],
+    apply() {
+      overrideGetter(ClusterClock.prototype, "isLogged", () => true);
+      overrideGetter(BorrowedClock.prototype, "unconfirmedSinceMs", () => undefined);
+      // Nor does the root group's new leader stamp a batch at once.
+      let proposing: Ballot | undefined;
+      overrideGetter(Machine.prototype, "stampBallot", (stampBallot) => proposing ?? stampBallot);
+      override(ProposalOrder.prototype, "next", (next) => (stamp) => {
+        proposing = stamp.stampBallot;
+        const proposal = next(stamp);
+        proposing = undefined;
+        return proposal;
+      });
+    },
+  },
+  {
+    name: "recovery-outruns-restore",
+    breaks:
+      "a recovered group continues at 1,000 times the cluster time, above the revisions of a later restore",
+    detectors: [RARE_SHARD_SWARM],
+    apply: () => override(revisions, "revisionAfterLoss", () => (wallMs) => 1000 * Math.floor(wallMs)),
   },
   {
     name: "revision-not-raised",

@@ -46,8 +46,8 @@ export function judgeHistory(history: History, onGaveUp: (prefix: string) => voi
 }
 
 /** Checks that each key is linearizable by itself. */
-export function judgeKeys(history: History): void {
-  for (const key of history.keys()) {
+export function judgeKeys(history: History, keys: Iterable<string> = history.keys()): void {
+  for (const key of keys) {
     const verdict = checkKey(history.of(key));
     if (verdict.kind === "linearizable") continue;
     const states = verdict.states.map((state) => JSON.stringify(state)).join(" or ");

@@ -80,6 +80,9 @@ interface Standing<Content> {
   readonly content: Content | undefined;
 }
 
+/** The revision, time and counts of one group at each watermark. */
+export type MetaHistory = Pick<Model, "watermark" | "metaAt">;
+
 /** Returns `CLIENT:SEQUENCE`, a command's map key. */
 export function executionKey(client: Uint8Array, sequence: number): string {
   return `${keyText(client)}:${sequence}`;

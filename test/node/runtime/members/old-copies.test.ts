@@ -49,8 +49,8 @@ for (const [name, isPaused, heldWrites] of [
     // The lab's checks would end the run as soon as the logs differ.
     const { scheduler } = cluster;
     cluster.ledger.onChosen = () => undefined;
-    cluster.protocolOf(ROOT_GROUP).onStep = () => undefined;
-    cluster.protocolOf(ROOT_GROUP).onDeath = () => undefined;
+    cluster.oracleOf(ROOT_GROUP).protocol.onStep = () => undefined;
+    cluster.oracleOf(ROOT_GROUP).protocol.onDeath = () => undefined;
     cluster.runFor = async (ms, isDone = () => false) => {
       for (let leftMs = ms; leftMs > 0 && !isDone(); leftMs -= 50)
         await scheduler.run(scheduler.nowMs + 50, settledPromises, () => false);
