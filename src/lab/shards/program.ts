@@ -33,7 +33,7 @@ const MIX: readonly RequestKind[] = [
   "put-ttl",
   "get",
 ];
-const OF_THE_PAST: readonly RequestKind[] = ["past", "at", "large-delete"];
+const OF_THE_PAST: readonly RequestKind[] = ["past", "at", "history", "large-delete"];
 const CHANCE = { script: 0.05, duplicate: 0.05, watchPause: 0.02, httpRequest: 0.2, httpWatch: 0.6 } as const;
 /** The maximum number of outstanding requests. */
 const OUTSTANDING_MAX = 8;
