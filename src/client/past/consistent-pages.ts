@@ -1,5 +1,5 @@
 import { keyAfter } from "../../core/base/bytes.ts";
-import { hasCode, KvdError } from "../../core/base/errors.ts";
+import { compacted, hasCode, KvdError } from "../../core/base/errors.ts";
 import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
 import { keyText } from "../../core/kv/key-text.ts";
 import type { RangeItem } from "../../core/wire/reply-messages.ts";
@@ -53,8 +53,18 @@ export async function* consistentPages(client: Source, options: RangeOptions, ke
     if (reading !== "past") page = await client.range(rest);
     if (reading === "unchanged" && page.revision !== revision) reading = "past";
     if (reading === "past")
-      page = await withTimesLeft(client, await client.range({ ...rest, revision }), whole, revision);
+      page = await withTimesLeft(client, await pastPage(client, rest, revision), whole, revision);
   }
+}
+
+/** The history of a range ends for its readers if it is sharded meanwhile. */
+function pastPage(client: Source, options: RangeOptions, revision: number): Promise<RangePage> {
+  return client.range({ ...options, revision }).catch((error: unknown) => {
+    const message = `these keys were sharded after revision ${revision}; read them again`;
+    throw hasCode(error, "cross_shard")
+      ? new KvdError({ ...compacted(revision, revision + 1), message })
+      : error;
+  });
 }
 
 function definedInterval(options: RangeOptions): IntervalOptions {

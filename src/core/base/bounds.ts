@@ -87,7 +87,7 @@ export const BOUNDS = {
 
   /** The rows that a read of some shards scans per iteration. */
   shardScanRows: new Bound(4_000),
-  /** A page of a shard copy is applied in one slot, so its keys bound the pause that a move causes. */
+  /** A page of a shard copy is applied in one slot, so its keys bound the pause that a move causes. At most `PAGE_ROWS_MAX`. */
   copyPageKeys: new Bound(1_000),
   /** The last item may exceed this. */
   copyPageBytes: new Bound(MIB),

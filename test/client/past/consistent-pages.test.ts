@@ -51,6 +51,16 @@ t.test("a listing fails once its revision is compacted", async (t) => {
   t.match(await failureOf(listed({ prefix: "p/" }, compact)), { code: "compacted" });
 });
 
+t.test("a listing fails in the same way if its keys are sharded meanwhile", async (t) => {
+  for (const key of ["q/a", "q/b", "q/c"]) await ended(client.put(key, ""));
+  const shard = async () => {
+    await ended(client.shards.spread("q/", 1));
+    await ended(client.shards.settled({ timeoutMs: 50_000 }));
+  };
+  t.match(await failureOf(listed({ prefix: "q/" }, shard)), { code: "compacted" });
+  await ended(client.deleteRange({ prefix: "q/" }));
+});
+
 t.test("under a sharded prefix, each group shows one state", async (t) => {
   await ended(client.shards.spread("s/", 2));
   await ended(client.shards.settled({ timeoutMs: 50_000 }));

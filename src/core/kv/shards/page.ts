@@ -1,12 +1,11 @@
-import { BOUNDS } from "../../base/bounds.ts";
 import { BOOLEAN, BYTES, checked, listOf, optional, type Shape, struct, WHOLE } from "../../base/shape.ts";
 import { invalidKeyReason, invalidValueReason } from "../arguments/invalid-reasons.ts";
 import { WALL_MS_MAX } from "../history/event-layout.ts";
 import type { KeyRecord } from "../key-record.ts";
 import type { LeaseIds } from "../lease-id.ts";
 
-/** Maximum keys per page. */
-export const PAGE_ROWS_MAX = BOUNDS.copyPageKeys.max;
+/** Maximum keys per page. All releases must agree on it. */
+export const PAGE_ROWS_MAX = 1_000;
 
 /** A position in a row sequence: the row number and the count of processed items. */
 export interface RowPosition {

@@ -205,11 +205,12 @@ export class Watches {
     let stop: ChangeRow["within"];
     let inRevision = 0;
     for (const { events, within } of rows) {
-      inRevision = within === undefined ? 0 : inRevision + events.length;
-      if (this.#context.bounds.liveEvents.isExceededBy(inRevision)) {
+      if (within === undefined) inRevision = 0;
+      else if (this.#context.bounds.liveEvents.isReachedBy(inRevision)) {
         stop = within;
         break;
       }
+      inRevision += events.length;
       for (const event of events) this.#offerEvent(event, full);
     }
     for (const watch of full) this.#answer(watch);
