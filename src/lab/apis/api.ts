@@ -1,8 +1,8 @@
 import type { WatchEvent } from "../../client/replies.ts";
 import type { KeyRecord } from "../../core/kv/key-record.ts";
-import type { Acquired, Listed, Swap, Swapped } from "../oracles/api-answers.ts";
+import type { Acquired, Cleared, Listed, Swap, Swapped } from "../oracles/api-answers.ts";
 import type { Outcome } from "../oracles/history/history.ts";
-import type { SeededRandom } from "../world/seeded-random.ts";
+import type { ApiCaller } from "./connection.ts";
 
 export const API_NAMES = ["http", "etcd"] as const;
 export type ApiName = (typeof API_NAMES)[number];
@@ -14,8 +14,13 @@ export const STREAM_TIMEOUT_MS = 6000;
 /** How often a stream is cut after a message. */
 export const CUT_CHANCE = 0.05;
 
-export function drawTimeoutMs(random: SeededRandom): number {
-  return random.pick(TIMEOUTS_MS);
+/** A watched prefix that ends in a digit stands for that key alone, which a node looks up instead of scanning. */
+export function isOneKey(prefix: string): boolean {
+  return /\d$/.test(prefix);
+}
+
+export function drawTimeoutMs({ random, isPatient }: ApiCaller): number {
+  return isPatient ? TIMEOUTS_MS[0] : random.pick(TIMEOUTS_MS);
 }
 
 /**
@@ -31,7 +36,7 @@ export interface Api {
   list(prefix: string, seen?: number): Promise<Listed>;
   swap(swap: Swap): Promise<Swapped>;
   /** Deletes all keys with the prefix. */
-  clear(prefix: string): Promise<unknown>;
+  clear(prefix: string): Promise<Cleared>;
   /** Reports the changes from a revision on, and resumes after each retryable failure. */
   watch(prefix: string, from: number): AsyncIterable<WatchEvent>;
   grant(leaseId: number, ttlMs: number): Promise<unknown>;

@@ -2,6 +2,7 @@
 // but in order, and a stream is read no faster than its client asks. There are no bytes, so no parser or TLS runs.
 
 import { failure, KvdError } from "../../core/base/errors.ts";
+import type { Trace } from "../trace.ts";
 import type { Host } from "../world/host.ts";
 import type { Scheduler } from "../world/scheduler.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
@@ -18,8 +19,9 @@ export interface ApiCaller {
   readonly scheduler: Scheduler;
   readonly random: SeededRandom;
   readonly gateways: readonly SimulatedGateway[];
-  /** Counts an event for the report. */
-  readonly count: (name: string) => void;
+  readonly trace: Trace;
+  /** Whether it always waits for a usual reply. */
+  readonly isPatient?: boolean;
 }
 
 export interface Terms {
@@ -35,11 +37,13 @@ export type Handler<Message> = (gateway: GatewayProcess, closed: AbortSignal) =>
 /** Sends a request to a random gateway, and yields the replies. Throws a KvdError if the connection fails or times out. */
 export async function* connect<Message>(
   caller: ApiCaller,
+  what: string,
   { timeoutMs, mayBeLate = false }: Terms,
   handler: Handler<Message>,
 ): AsyncGenerator<Message, void, undefined> {
-  const { host, scheduler, random, count } = caller;
+  const { host, scheduler, random, trace } = caller;
   const { process: gateway, host: server } = random.pick(caller.gateways);
+  trace.add(host.name, "connects", `to ${server.name}: ${what}`);
   if (gateway === undefined) {
     await host.sleep(REFUSAL_MS);
     throw broken("the connection was refused");
@@ -65,7 +69,7 @@ export async function* connect<Message>(
       fail = reject;
       const timer = host.after(timeoutMs, () => {
         scheduler.notePromises();
-        if (!isReset && !closed.signal.aborted) count("situation:connection-abandoned");
+        if (!isReset && !closed.signal.aborted) trace.count("situation:connection-abandoned");
         reject(broken("the client gave up"));
       });
       const onReply = (next: IteratorResult<Message>): void => {
@@ -84,6 +88,7 @@ export async function* connect<Message>(
       if (isReset) throw broken("the connection was reset");
     }
   } finally {
+    trace.add(host.name, "disconnects", `from ${server.name}: ${what}`);
     gateway.resets.delete(reset);
     toServer(() => {
       closed.abort();

@@ -1,16 +1,16 @@
 import type { WatchEvent } from "../../client/replies.ts";
 import { present } from "../../core/base/assert.ts";
 import { prefixEnd } from "../../core/base/bytes.ts";
-import { compacted, KvdError } from "../../core/base/errors.ts";
+import { compacted, failure, KvdError } from "../../core/base/errors.ts";
 import type { KeyRecord } from "../../core/kv/key-record.ts";
 import { keyText, textBytes } from "../../core/kv/key-text.ts";
 import { leaseIdsOf } from "../../core/kv/lease-id.ts";
 import type { MethodName, RequestOf, ResponseOf } from "../../system/etcd-protocol/grpc-client.ts";
 import type { Event, KeyValue, ResponseHeader } from "../../system/etcd-protocol/messages.generated.ts";
-import type { Acquired, Listed, Swap, Swapped } from "../oracles/api-answers.ts";
+import type { Acquired, Cleared, Listed, Swap, Swapped } from "../oracles/api-answers.ts";
 import { demand } from "../oracles/violation.ts";
 import { asRefusal } from "../workload/retries.ts";
-import { type Api, CUT_CHANCE, drawTimeoutMs, STREAM_TIMEOUT_MS } from "./api.ts";
+import { type Api, CUT_CHANCE, drawTimeoutMs, isOneKey, STREAM_TIMEOUT_MS } from "./api.ts";
 import { type ApiCaller, onlyReply } from "./connection.ts";
 import { responsesOf } from "./etcd-requests.ts";
 
@@ -85,8 +85,12 @@ export class EtcdClient implements Api {
     return { succeeded: response.succeeded, revision: revisionOf(response), items };
   }
 
-  clear(prefix: string): Promise<unknown> {
-    return this.#send("KV.DeleteRange", { ...rangeOf(prefix), prevKv: this.#caller.random.isLucky(0.3) });
+  async clear(prefix: string): Promise<Cleared> {
+    const response = await this.#send("KV.DeleteRange", {
+      ...rangeOf(prefix),
+      prevKv: this.#caller.random.isLucky(0.3),
+    });
+    return { deleted: response.deleted, revision: revisionOf(response) };
   }
 
   async *watch(prefix: string, from: number): AsyncGenerator<WatchEvent> {
@@ -107,8 +111,9 @@ export class EtcdClient implements Api {
     return this.#send("Lease.LeaseGrant", { ID: BigInt(leaseId), TTL: Math.floor(ttlMs / 1000) });
   }
 
-  renew(leaseId: number): Promise<unknown> {
-    return this.#send("Lease.LeaseKeepAlive", { ID: BigInt(leaseId) });
+  async renew(leaseId: number): Promise<void> {
+    const { TTL } = await this.#send("Lease.LeaseKeepAlive", { ID: BigInt(leaseId) });
+    if (TTL === 0) throw new KvdError(failure("lease_not_found", "not_applied", "the lease has ended"));
   }
 
   revoke(leaseId: number): Promise<unknown> {
@@ -146,7 +151,7 @@ export class EtcdClient implements Api {
 
   async *#stream(prefix: string, startRevision: number): AsyncGenerator<WatchEvent> {
     const createRequest = {
-      ...rangeOf(prefix),
+      ...(isOneKey(prefix) ? { key: textBytes(prefix) } : rangeOf(prefix)),
       startRevision,
       prevKv: true,
       progressNotify: true,
@@ -181,7 +186,7 @@ export class EtcdClient implements Api {
     request: RequestOf<Name>,
     mayBeLate = false,
   ): Promise<ResponseOf<Name>> {
-    const terms = { timeoutMs: drawTimeoutMs(this.#caller.random), mayBeLate };
+    const terms = { timeoutMs: drawTimeoutMs(this.#caller), mayBeLate };
     return onlyReply(responsesOf(this.#caller, name, request, terms));
   }
 }

@@ -8,10 +8,17 @@ import { decode, encode, type MessageName } from "../../system/etcd-protocol/cod
 import { EtcdError, isEtcdError, toEtcdError } from "../../system/etcd-protocol/errors.ts";
 import type { MethodName, RequestOf, ResponseOf } from "../../system/etcd-protocol/grpc-client.ts";
 import { METHODS } from "../../system/etcd-protocol/messages.generated.ts";
+import { demand } from "../oracles/violation.ts";
 import { type ApiCaller, connect, type Terms } from "./connection.ts";
 import type { GatewayProcess } from "./simulated-gateway.ts";
 
 const REPEAT_MS = 500;
+
+const SERVICES: readonly string[] = ["KV", "Lease", "Watch", "Lock", "Election"];
+/** The methods that a client could call. */
+export const ETCD_METHODS = METHODS.filter(({ service }) => SERVICES.includes(service)).map(
+  ({ service, name }) => `${service}.${name}`,
+);
 
 type Handler = (request: unknown, call: EtcdCall) => Promise<object> | AsyncIterable<object>;
 
@@ -26,8 +33,8 @@ export async function* responsesOf<Name extends MethodName>(
     METHODS.find((one) => `${one.service}.${one.name}` === name),
     `${name} is a method`,
   );
-  caller.count(`etcd:${name}`);
-  const replies = connect(caller, terms, async function* (gateway, closed) {
+  caller.trace.count(`etcd:${name}`);
+  const replies = connect(caller, name, terms, async function* (gateway, closed) {
     const services = gateway.services as Record<string, Record<string, Handler>>;
     const handle = present(services[method.service]?.[method.name], `${name} is served`);
     const received = transmitted(method.request, request as object);
@@ -84,6 +91,8 @@ function callOf({ port }: GatewayProcess, { host, random }: ApiCaller, signal: A
 
 /** Only a timeout leaves the outcome of a write open. */
 function errorOf(error: EtcdError): KvdError {
+  const isMisuse = error.code === "InvalidArgument" || error.code === "PermissionDenied";
+  demand(!isMisuse, "a valid request is not refused", () => error.message);
   if (isEtcdError(error, "timeout")) return new KvdError(failure("timeout", "unknown", error.message));
   const code = isEtcdError(error, "leaseNotFound") ? "lease_not_found" : "unavailable";
   return new KvdError(failure(code, "not_applied", error.message));

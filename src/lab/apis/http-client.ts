@@ -1,9 +1,10 @@
 import type { WatchEvent } from "../../client/replies.ts";
 import { toHex } from "../../core/base/bytes.ts";
 import { hasCode } from "../../core/base/errors.ts";
-import type { Acquired, Listed, Swap, Swapped } from "../oracles/api-answers.ts";
+import type { Acquired, Cleared, Listed, Swap, Swapped } from "../oracles/api-answers.ts";
+import { demand } from "../oracles/violation.ts";
 import { asRefusal } from "../workload/retries.ts";
-import { type Api, CUT_CHANCE, drawTimeoutMs, STREAM_TIMEOUT_MS } from "./api.ts";
+import { type Api, CUT_CHANCE, drawTimeoutMs, isOneKey, STREAM_TIMEOUT_MS } from "./api.ts";
 import { type ApiCaller, onlyReply } from "./connection.ts";
 import { eventOf, type JsonChange, type JsonItem, recordOf } from "./http-json.ts";
 import { chunksOf, errorOf, type HttpChunk, type HttpProblem, type HttpRequest } from "./http-requests.ts";
@@ -14,6 +15,7 @@ const RESUME_MS = 100;
 const POLL_WAITS = ["1ms", "100ms", "2s"] as const;
 const LOCK_WAITS = ["0s", "300ms", "2s"] as const;
 const CONSISTENCIES = ["linearizable", "sequential", "stale"] as const;
+const MISUSE_STATUSES: readonly number[] = [400, 401, 403, 413, 422];
 const QUEUES = ["/v1/locks/*", "/v1/elections/*"] as const;
 
 type ListRequest = Pick<HttpRequest, "query" | "headers">;
@@ -93,12 +95,13 @@ export class HttpClient implements Api {
     return { ...body, items: itemsOf(body.answers.at(-1)?.items ?? []) };
   }
 
-  async clear(prefix: string): Promise<unknown> {
+  async clear(prefix: string): Promise<Cleared> {
     const { body } = await this.#send<{ count: number }>({
       route: "DELETE /v1/kv",
       query: { prefix, dry_run: true },
     });
-    return this.#write({ route: "DELETE /v1/kv", query: { prefix, confirm: body.count } });
+    return (await this.#write<Cleared>({ route: "DELETE /v1/kv", query: { prefix, confirm: body.count } }))
+      .body;
   }
 
   /** Without `from`, it begins at the present. */
@@ -182,7 +185,7 @@ export class HttpClient implements Api {
     const items: JsonItem[] = [];
     let revision = 0;
     for await (const chunk of chunksOf(this.#caller, request, {
-      timeoutMs: drawTimeoutMs(this.#caller.random),
+      timeoutMs: drawTimeoutMs(this.#caller),
     })) {
       revision = revisionOf(checked(chunk));
       for (const line of chunk.text.split("\n").filter((one) => one !== "")) {
@@ -195,7 +198,7 @@ export class HttpClient implements Api {
   }
 
   async *#poll(prefix: string, position: Position): AsyncGenerator<WatchEvent> {
-    const query = { prefix, prev: true, ...position.start, wait: this.#caller.random.pick(POLL_WAITS) };
+    const query = { ...watched(prefix), ...position.start, wait: this.#caller.random.pick(POLL_WAITS) };
     const chunks = chunksOf(
       this.#caller,
       { route: "GET /v1/watch", query },
@@ -208,7 +211,7 @@ export class HttpClient implements Api {
     }: { events: JsonChange[]; next?: number; cursor?: string } = JSON.parse(
       checked(await onlyReply(chunks)).text,
     );
-    this.#caller.count("situation:long-poll");
+    this.#caller.trace.count("situation:long-poll");
     for (const [at, change] of events.entries())
       yield eventOf(change, events[at + 1]?.revision !== change.revision);
     yield { kind: "progress", revision: next - 1 };
@@ -218,11 +221,11 @@ export class HttpClient implements Api {
 
   /** Like `EventSource`, it repeats its first request with the ID of the last event. */
   async *#stream(prefix: string, position: Position): AsyncGenerator<WatchEvent> {
-    const { random, count } = this.#caller;
+    const { random, trace } = this.#caller;
     const { start, lastEventId, seen } = position;
     const headers = { accept: "text/event-stream", ...(lastEventId && { "last-event-id": lastEventId }) };
-    const request = { route: "GET /v1/watch", query: { prefix, prev: true, ...start }, headers } as const;
-    if (lastEventId?.includes(".")) count("situation:stream-resumed-inside-revision");
+    const request = { route: "GET /v1/watch", query: { ...watched(prefix), ...start }, headers } as const;
+    if (lastEventId?.includes(".")) trace.count("situation:stream-resumed-inside-revision");
     for await (const chunk of chunksOf(this.#caller, request, { timeoutMs: STREAM_TIMEOUT_MS })) {
       const { kind, id, data } = serverEventOf(chunk);
       const change = `${data.revision} ${data.key}`;
@@ -236,13 +239,13 @@ export class HttpClient implements Api {
 
   /** Most writes have an `Idempotency-Key`, and are repeated while their outcome is unknown. */
   async #write<Body>(request: HttpRequest): Promise<Response<Body>> {
-    const { random, count } = this.#caller;
+    const { random, trace } = this.#caller;
     if (!random.isLucky(KEYED_CHANCE)) return this.#send(request);
     const keyed = { ...request, headers: { "idempotency-key": toHex(random.bytes(8)) } };
     for (let attempt = 1; ; attempt++) {
       try {
         const response = await this.#send<Body>(keyed, true);
-        if ("Idempotency-Replayed" in response.headers) count("situation:keyed-write-replayed");
+        if ("Idempotency-Replayed" in response.headers) trace.count("situation:keyed-write-replayed");
         return response;
       } catch (thrown) {
         if (asRefusal(thrown).failure.outcome !== "unknown" || attempt === ATTEMPTS_MAX) throw thrown;
@@ -252,7 +255,7 @@ export class HttpClient implements Api {
   }
 
   async #send<Body>(request: HttpRequest, mayBeLate = false): Promise<Response<Body>> {
-    const terms = { timeoutMs: drawTimeoutMs(this.#caller.random), mayBeLate };
+    const terms = { timeoutMs: drawTimeoutMs(this.#caller), mayBeLate };
     const response = await onlyReply(chunksOf(this.#caller, request, terms));
     return { ...checked(response), body: JSON.parse(response.text) };
   }
@@ -262,6 +265,7 @@ export class HttpClient implements Api {
 function checked(response: HttpChunk): HttpChunk {
   if (response.status < 400 || (response.status === 404 && "Kvd-Revision" in response.headers))
     return response;
+  demand(!MISUSE_STATUSES.includes(response.status), "a valid request is not refused", () => response.text);
   throw errorOf(JSON.parse(response.text));
 }
 
@@ -272,6 +276,10 @@ function serverEventOf(chunk: HttpChunk) {
   const event = { kind: field("event"), id: field("id"), data: JSON.parse(field("data")) };
   if (event.kind === "reset") throw errorOf(event.data);
   return event;
+}
+
+function watched(prefix: string): HttpRequest["query"] {
+  return { [isOneKey(prefix) ? "key" : "prefix"]: prefix, prev: true };
 }
 
 function revisionOf({ headers }: HttpChunk): number {

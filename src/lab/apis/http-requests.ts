@@ -10,6 +10,13 @@ import { type ApiCaller, connect, type Handler, type Terms } from "./connection.
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
+/** The routes that a client could request. */
+export const HTTP_ROUTES = DATA_ROUTES.flatMap((route) =>
+  methodsOf(route)
+    .filter((method) => method !== "HEAD")
+    .map((method) => `${method} ${route.path}`),
+);
+
 export interface HttpRequest {
   /** A method and the path of its route, such as `PUT /v1/kv/*`. */
   readonly route: `${Method} /${string}`;
@@ -40,8 +47,13 @@ export function errorOf({ code, outcome, retryable, detail }: HttpProblem): KvdE
 
 /** Runs a request through the real route, and yields its response chunk by chunk. */
 export function chunksOf(caller: ApiCaller, request: HttpRequest, terms: Terms): AsyncIterable<HttpChunk> {
-  caller.count(`http:${request.route}`);
-  return connect(caller, terms, handlerOf(request, caller.host.name));
+  caller.trace.count(`http:${request.route}`);
+  return connect(
+    caller,
+    JSON.stringify({ ...request, body: undefined }),
+    terms,
+    handlerOf(request, caller.host.name),
+  );
 }
 
 function handlerOf(

@@ -43,6 +43,7 @@ export interface GatewayProcess extends EtcdApi {
 /** The gateway process of a member, without its sockets. It starts and ends with its node, and can also be killed or paused alone. */
 export class SimulatedGateway implements ClientProgram {
   readonly host: Host;
+  readonly address: Address;
   /** Undefined while the process is down. */
   process: GatewayProcess | undefined;
   readonly #options: GatewayOptions;
@@ -51,6 +52,7 @@ export class SimulatedGateway implements ClientProgram {
 
   constructor(options: GatewayOptions) {
     this.#options = options;
+    this.address = options.address;
     options.scheduler.hasStreams = true;
     this.host = clientHost(options.name, options.scheduler, options.random.fork());
   }

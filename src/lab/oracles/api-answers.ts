@@ -25,6 +25,11 @@ export interface Swapped extends Pick<Listed, "items" | "revision"> {
   readonly succeeded: boolean;
 }
 
+export interface Cleared {
+  readonly deleted: number;
+  readonly revision: number;
+}
+
 /** A lock or a leadership that a client was told it has. */
 export interface Acquired {
   readonly name: string;
@@ -52,9 +57,11 @@ export class ApiAnswers {
     demand(
       items.every(isRight) &&
         items.length < right.length === more &&
+        (items.length > 0 || !more) &&
         (count ?? right.length) === right.length,
       "I22 a list shows one revision",
-      () => `${who} got ${keysOf(items)} at revision ${revision}; expected ${keysOf(right)}`,
+      () =>
+        `${who} got ${keysOf(items)} at revision ${revision} (more: ${more}, count: ${count}); expected ${keysOf(right)}`,
     );
   }
 
@@ -75,6 +82,48 @@ export class ApiAnswers {
     );
   }
 
+  checkCleared(who: string, prefix: string, { deleted, revision }: Cleared): void {
+    const before = deleted === 0 ? 0 : this.#under(prefix, revision - 1).length;
+    demand(
+      deleted === before && this.#under(prefix, revision).length === 0,
+      "I20 an answer matches its execution",
+      () =>
+        `${who} was told that ${deleted} keys were deleted at revision ${revision}, after ${before} existed`,
+    );
+  }
+
+  /** Awaits a renewal, and checks that it has given the lease its whole TTL. */
+  async checkRenewal(who: string, leaseId: number, renew: () => Promise<unknown>): Promise<void> {
+    const sentAt = this.#model.watermark;
+    await renew();
+    let isRenewed = false;
+    for (let watermark = sentAt; watermark <= this.#model.watermark && !isRenewed; watermark++) {
+      const lease = this.#model.leasesAt(watermark).get(leaseId);
+      isRenewed = lease !== undefined && lease.expiresMs >= this.#model.metaAt(sentAt).timeMs + lease.ttlMs;
+    }
+    demand(
+      isRenewed,
+      "I20 an answered request was executed",
+      () => `${who} has not renewed lease ${leaseId}`,
+    );
+  }
+
+  checkRevoked(who: string, leaseId: number): void {
+    demand(
+      !this.#isAlive(leaseId),
+      "I20 an answered request was executed",
+      () => `${who} has not revoked lease ${leaseId}`,
+    );
+  }
+
+  checkReleased(who: string, acquired: Acquired): void {
+    demand(
+      !this.#isQueued(acquired),
+      "I20 an answered request was executed",
+      () => `${who} has not released ${acquired.key}`,
+    );
+  }
+
   /** Checks that the contender was the oldest at the reported revision. */
   checkAcquired(who: string, { name, key, token, revision }: Acquired): void {
     const [first] = this.#under(`${name}/`, revision).sort(
@@ -88,15 +137,11 @@ export class ApiAnswers {
   }
 
   /** Call before the holder releases. Only the end of its lease may have taken the lock away. */
-  checkHeld(who: string, { key, leaseId, revision }: Acquired): void {
-    const { watermark } = this.#model;
-    const expiresMs = this.#model.leasesAt(watermark).get(leaseId)?.expiresMs ?? 0;
+  checkHeld(who: string, acquired: Acquired): void {
     demand(
-      expiresMs <= this.#model.metaAt(watermark).timeMs ||
-        this.#model.recordAt(key, watermark)?.createRevision ===
-          this.#past.recordAt(key, revision)?.createRevision,
+      this.#isQueued(acquired) || !this.#isAlive(acquired.leaseId),
       "a lock lasts until it is released or its lease ends",
-      () => `${who} has lost ${key}, which it held at revision ${revision}`,
+      () => `${who} has lost ${acquired.key}, which it held at revision ${acquired.revision}`,
     );
   }
 
@@ -116,6 +161,18 @@ export class ApiAnswers {
       () =>
         `${who} saw the token ${token} after ${earlier}, but the holders of ${name} had ${holders.join(" ")}`,
     );
+  }
+
+  #isAlive(leaseId: number): boolean {
+    const { watermark } = this.#model;
+    return (
+      (this.#model.leasesAt(watermark).get(leaseId)?.expiresMs ?? 0) > this.#model.metaAt(watermark).timeMs
+    );
+  }
+
+  #isQueued({ key, revision }: Acquired): boolean {
+    const current = this.#model.recordAt(key, this.#model.watermark);
+    return current?.createRevision === this.#past.recordAt(key, revision)?.createRevision;
   }
 
   /** The fencing tokens of all holders so far. */

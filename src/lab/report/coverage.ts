@@ -1,6 +1,8 @@
 import { OPERATION_KINDS, type Operation } from "../../core/kv/command.ts";
 import { STORAGE_PATHS } from "../../node/storage/sizes.ts";
 import { API_NAMES } from "../apis/api.ts";
+import { ETCD_METHODS } from "../apis/etcd-requests.ts";
+import { HTTP_ROUTES } from "../apis/http-requests.ts";
 import { EXECUTED_REFUSALS } from "../oracles/changes.ts";
 import { RARE_EVENTS } from "../shards/plan.ts";
 import { ORDERS } from "../shards/random-operator.ts";
@@ -83,8 +85,8 @@ const GROUPS: Expected = [
   { title: "processes killed at", prefix: "killed:", names: CRASH_POINTS },
   { title: "messages between members", prefix: "message:", names: payloads("message:") },
   { title: "operations answered", prefix: "operation:", names: ANSWERED },
-  { title: "HTTP requests", prefix: "http:", names: [] },
-  { title: "etcd requests", prefix: "etcd:", names: [] },
+  { title: "HTTP requests", prefix: "http:", names: HTTP_ROUTES },
+  { title: "etcd requests", prefix: "etcd:", names: ETCD_METHODS },
   { title: "reads of what was", prefix: "read:", names: READS },
   { title: "refusals by the log", prefix: "refusal:", names: [...EXECUTED_REFUSALS] },
   { title: "requests of clients", prefix: "request:", names: payloads("request:") },
@@ -106,6 +108,7 @@ const OF_SHARDS = [
   "limit:copyPageKeys",
   "limit:copyPageBytes",
   "limit:copyPageWork",
+  "limit:repeatedChanges",
 ];
 
 /** The other operations and the crash points are covered by unsharded runs. */

@@ -67,7 +67,7 @@ export function drawShardPlan(
     rareEvents: [],
   };
   const isRare = random.isLucky(plan.members === 3 ? RARE_CHANCE.three : RARE_CHANCE.more);
-  return isRare && !isCalm ? withRareEvents(sharded, random) : sharded;
+  return isRare && !isCalm && !without.includes("kill") ? withRareEvents(sharded, random) : sharded;
 }
 
 function withRareEvents(plan: ShardPlan, random: SeededRandom): ShardPlan {

@@ -83,8 +83,7 @@ export class ShardProgram implements ClientProgram {
     });
     this.#duplicates = this.#newListener();
     const { cluster, gateways, random } = options;
-    const count = (event: string): void => cluster.trace.count(event);
-    const caller = { host: this.host, scheduler: cluster.scheduler, random, gateways, count };
+    const caller = { host: this.host, scheduler: cluster.scheduler, random, gateways, trace: cluster.trace };
     this.#http = gateways.length > 0 ? new HttpClient(caller) : undefined;
   }
 
@@ -144,8 +143,9 @@ export class ShardProgram implements ClientProgram {
 
   async #makeOverHttp(http: HttpClient, family: string): Promise<void> {
     await this.requests.makeOverHttp(http, family).catch((thrown) => {
-      // This client also gives up on a healthy node.
-      if (!hasCode(thrown, "timeout")) this.#checkRefusal(`an HTTP request for ${family}`, thrown);
+      // This client also gives up on a healthy node, and a move can end a streamed list.
+      if (!hasCode(thrown, "timeout") && !hasCode(thrown, "compacted"))
+        this.#checkRefusal(`an HTTP request for ${family}`, thrown);
       throw thrown;
     });
     this.answered++;

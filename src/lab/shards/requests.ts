@@ -133,6 +133,8 @@ export class Requests {
     const { reference } = this.#options;
     const since = reference.moment;
     const { items, more } = await http.list(prefix);
+    const isAscending = items.every(({ key }, at) => key > (items[at - 1]?.key ?? ""));
+    demand(isAscending, "a range is in order", () => `an HTTP list of '${prefix}'`);
     const found = new Map(items.map(({ key, record }) => [key, record]));
     const isCovered = (key: string): boolean => !more || key < (items.at(-1)?.key ?? "");
     for (const key of new Set([...found.keys(), ...reference.keys(prefix).filter(isCovered)])) {

@@ -13,6 +13,7 @@ import type { Member } from "../world/member.ts";
 import { Nemesis } from "../world/nemesis.ts";
 import { SeededRandom } from "../world/seeded-random.ts";
 import { CALM } from "../world/simulated-network.ts";
+import { boundsText } from "../world/small-bounds.ts";
 import { ShardAnswers } from "./answers.ts";
 import { ShardedCluster } from "./cluster.ts";
 import { checkHosts } from "./map-rules.ts";
@@ -103,6 +104,7 @@ export class ShardWorld {
 
   begin(): void {
     const { plan, cluster } = this;
+    cluster.trace.add("lab", "limits", boundsText(present(cluster.bounds, "a seed draws limits")));
     const orders = new RandomOperator(cluster, plan, this.random.fork());
     for (const program of this.programs) program.start();
     if (plan.faults.includes("drift")) cluster.trace.count("fault:drift");

@@ -22,7 +22,7 @@ import { amongOldMembers } from "../world/old-release.ts";
 import { Scheduler, type SeededRun } from "../world/scheduler.ts";
 import { SeededRandom } from "../world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../world/simulated-network.ts";
-import { drawBounds } from "../world/small-bounds.ts";
+import { boundsText, drawBounds } from "../world/small-bounds.ts";
 import { drawPlan, type Fault, keepingOf, type SwarmPlan } from "../world/swarm-plan.ts";
 import { wiredMembers } from "../world/wiring.ts";
 
@@ -134,6 +134,7 @@ export class SwarmWorld {
   }
 
   begin(): void {
+    this.trace.add("lab", "limits", boundsText(this.#bounds));
     for (const member of this.members) {
       this.scheduler.after(this.random.below(300), () => member.start());
     }

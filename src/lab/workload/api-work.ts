@@ -1,6 +1,7 @@
 import type { WatchEvent } from "../../client/replies.ts";
 import { hasCode } from "../../core/base/errors.ts";
 import type { Api } from "../apis/api.ts";
+import { onlyReply } from "../apis/connection.ts";
 import type { Acquired, Listed } from "../oracles/api-answers.ts";
 import { demand } from "../oracles/violation.ts";
 import { LEASE_TTL_MS } from "./drawn-change.ts";
@@ -47,7 +48,7 @@ export class ApiWork {
       case 3:
         return void (await this.#list());
       default:
-        return random.isLucky(CHANCE.clear) ? void (await this.#api.clear(TABLE_PREFIX)) : this.#swap();
+        return random.isLucky(CHANCE.clear) ? this.#clear() : this.#swap();
     }
   }
 
@@ -85,7 +86,7 @@ export class ApiWork {
     await this.#api.grant(leaseId, LOCK_TTL_MS);
     const renewal = host.every(RENEW_MS, () => {
       scheduler.notePromises();
-      this.#api.renew(leaseId).catch(asRefusal).catch(scheduler.fail);
+      this.#renew(leaseId).catch(asRefusal).catch(scheduler.fail);
     });
     try {
       while (goesOn()) {
@@ -95,10 +96,11 @@ export class ApiWork {
         apiAnswers.checkHeld(this.#who, acquired);
         if (!random.isLucky(CHANCE.release)) break;
         await this.#repeated(() => this.#api.release(acquired), goesOn);
+        apiAnswers.checkReleased(this.#who, acquired);
       }
     } finally {
       renewal.cancel();
-      await this.#api.revoke(leaseId).catch(asRefusal);
+      await this.#revoke(leaseId).catch(asRefusal);
     }
   }
 
@@ -115,6 +117,35 @@ export class ApiWork {
       );
       earlier = token;
     }
+  }
+
+  /** Makes a request of each kind. Rejects if one fails. */
+  async confirmService(): Promise<void> {
+    const { random, keys } = this.#program.context;
+    await this.write(keys.writable(this.#who, random));
+    await this.#swap();
+    await this.#list();
+    const leaseId = random.between(...LEASE_IDS);
+    await this.#api.grant(leaseId, LOCK_TTL_MS);
+    const acquired = await this.#api.acquire(`lock/${leaseId}`, leaseId);
+    await this.#renew(leaseId);
+    await onlyReply(this.#api.observe(acquired.name));
+    await this.#api.release(acquired);
+    await this.#revoke(leaseId);
+  }
+
+  #renew(leaseId: number): Promise<void> {
+    return this.#program.context.apiAnswers.checkRenewal(this.#who, leaseId, () => this.#api.renew(leaseId));
+  }
+
+  async #revoke(leaseId: number): Promise<void> {
+    await this.#api.revoke(leaseId);
+    this.#program.context.apiAnswers.checkRevoked(this.#who, leaseId);
+  }
+
+  async #clear(): Promise<void> {
+    const cleared = await this.#api.clear(TABLE_PREFIX);
+    this.#program.context.apiAnswers.checkCleared(this.#who, TABLE_PREFIX, cleared);
   }
 
   async #acquire(leaseId: number, goesOn: () => boolean): Promise<Acquired> {

@@ -17,7 +17,7 @@ import { Session } from "./session.ts";
 /** Ports of one machine's sockets: an application opens a new one for each of its short-lived clients. */
 const PORT_FIRST = 10_000;
 const PORTS_PER_CLIENT = 15_000;
-const API_WATCH_PREFIXES = ["", TABLE_PREFIX, TABLE_PREFIX, `${TABLE_PREFIX}1`];
+const API_WATCH_PREFIXES = ["", TABLE_PREFIX, TABLE_PREFIX, `${TABLE_PREFIX}7`];
 
 export interface ClientsOptions extends WorldContext, ClientContext {
   /** Whether links are encrypted. Each machine then has its own principal. */
@@ -99,11 +99,13 @@ export class Clients {
     for (const { session } of this.#machines) session?.stop();
   }
 
-  /** Runs one put and one read per application, which must succeed. */
+  /** Runs one put and one read per application, and requests to each API, which must succeed. */
   confirmService(): void {
     for (const machine of this.#machines) {
       const [worker] = machine.workers;
       if (worker !== undefined) this.#ask(machine, (session) => session.confirmService(worker));
+      for (const [api, worker] of machine.index === 0 ? machine.apiWorkers : [])
+        this.#ask(machine, (session) => session.confirmApi(api, worker));
     }
   }
 

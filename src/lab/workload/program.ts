@@ -13,6 +13,7 @@ import { tapped } from "../oracles/client-tap.ts";
 import type { CallLog } from "../oracles/history/call-log.ts";
 import type { Action, History, OpenOperation, Outcome } from "../oracles/history/history.ts";
 import type { SnapshotOracle } from "../oracles/history/snapshot-oracle.ts";
+import type { Trace } from "../trace.ts";
 import { credentialsOf } from "../world/encrypted-transport.ts";
 import type { Host } from "../world/host.ts";
 import type { Scheduler } from "../world/scheduler.ts";
@@ -34,6 +35,7 @@ export interface ClientContext {
   readonly listener: Answers;
   readonly apiAnswers: ApiAnswers;
   readonly scheduler: Scheduler;
+  readonly trace: Trace;
   readonly members: readonly Address[];
   /** Empty unless the seed uses the HTTP and etcd APIs. */
   readonly gateways: readonly SimulatedGateway[];

@@ -3,6 +3,7 @@ import type { Watch } from "../../client/watches/watch.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
 import type { Address } from "../../core/base/seams.ts";
 import type { ApiName } from "../apis/api.ts";
+import type { ApiCaller } from "../apis/connection.ts";
 import { EtcdClient } from "../apis/etcd-client.ts";
 import { HttpClient } from "../apis/http-client.ts";
 import { readAtNode } from "../node-client.ts";
@@ -175,14 +176,23 @@ export class Session {
     this.#watch?.close();
   }
 
-  /** Sends requests to an API in a loop. After `stop`, it goes on until one succeeds. */
+  /** Sends requests to an API until `stop`. */
   async useApi(api: ApiName, worker: string): Promise<void> {
     const { random, host } = this.#program.context;
     const work = this.#workOn(api, worker);
-    for (let refusal: unknown; !this.#isStopping || refusal !== undefined; ) {
+    while (!this.#isStopping) {
       await host.sleep(random.below(API_PAUSE_MS_MAX));
-      refusal = await work.request().catch(asRefusal);
+      await work.request().catch(asRefusal);
     }
+  }
+
+  /** Returns once the current members have served a request of each kind on an API. */
+  async confirmApi(api: ApiName, worker: string): Promise<void> {
+    const { context } = this.#program;
+    const gateways = context.gateways.filter(({ address }) => context.present().includes(address));
+    const work = this.#workOn(api, worker, { ...context, gateways, isPatient: true });
+    while ((await work.confirmService().catch(asRefusal)) !== undefined)
+      await context.host.sleep(API_PAUSE_MS_MAX);
   }
 
   /** Contends for the lock of an API in a loop. After `stop`, it gives the lock up and returns. */
@@ -294,11 +304,10 @@ export class Session {
     await this.#program.call(this.#program.client.operator.stand(at, { timeoutMs: 1000 })).catch(asRefusal);
   }
 
-  #workOn(api: ApiName, worker: string): ApiWork {
-    const { context } = this.#program;
+  #workOn(api: ApiName, worker: string, caller: ApiCaller = this.#program.context): ApiWork {
     return new ApiWork(
       this.#program,
-      api === "http" ? new HttpClient(context) : new EtcdClient(context),
+      api === "http" ? new HttpClient(caller) : new EtcdClient(caller),
       worker,
     );
   }

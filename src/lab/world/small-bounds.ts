@@ -63,8 +63,13 @@ export function drawBounds(seed: number, trace: Trace): Bounds {
     const max = small.includes(name) ? random.pick(SMALL[name]) : BOUNDS[name].max;
     bounds[name] = new CountedBound(max, () => trace.count(`limit:${name}`));
   }
-  trace.add("lab", "limits", small.map((name) => `${name}=${bounds[name].max}`).join(" "));
   return bounds;
+}
+
+/** The limits that differ from production. */
+export function boundsText(bounds: Bounds): string {
+  const small = BOUND_NAMES.filter((name) => bounds[name].max !== BOUNDS[name].max);
+  return small.map((name) => `${name}=${bounds[name].max}`).join(" ");
 }
 
 class CountedBound extends Bound {

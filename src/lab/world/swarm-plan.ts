@@ -249,7 +249,9 @@ export function drawPlan(
   // Followers count votes only in small clusters, so those always get the faults that test it.
   const added = members === 2 || members === 3 ? MESSAGE_FAULTS : [];
   const faults = [...drawn, ...added].filter((fault) => !without.includes(fault));
-  const learners = faults.includes("change-members") ? random.below(Math.min(4, members - 1)) : 0;
+  const drawCount = (limit: number): number => (drawn.includes("change-members") ? random.below(limit) : 0);
+  const unlessFixed = (count: number): number => (faults.includes("change-members") ? count : 0);
+  const learners = unlessFixed(drawCount(Math.min(4, members - 1)));
   // The last drift is far beyond what leases allow. Everything except leases must withstand it.
   const driftMax = random.pick([0.0001, 0.005, 0.05, 0.4]);
   const areClocksTrue = !CLOCKS_WRONG.some((fault) => faults.includes(fault));
@@ -293,8 +295,8 @@ export function drawPlan(
     hasLeases: areClocksTrue && (!faults.includes("drift") || driftMax <= LEASE_DRIFT_MAX),
     hasSilences: random.isLucky(SILENCES_CHANCE),
   };
-  const joiners = faults.includes("change-members") ? random.below(JOINERS_MAX + 1) : 0;
-  const clockRates = [...rates, ...drawRates(joiners)];
+  const clockRates = [...rates, ...drawRates(drawCount(JOINERS_MAX + 1))];
+  const joiners = unlessFixed(clockRates.length - members);
   const timeoutsMs = random.pick(ELECTION_TIMEOUTS_MS);
   const electionTimeoutsMs = clockRates.map(() => random.pick(timeoutsMs));
   const isLate = transport === "encrypted" && members > 1 && random.isLucky(LATE_UPGRADE_CHANCE);
