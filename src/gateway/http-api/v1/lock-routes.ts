@@ -182,7 +182,7 @@ async function planClaim({ remainder, headers, body }: Input): Promise<Plan> {
   const fields = new JsonFields(await body.json(), ["lease", "ttl", "value", "wait"]);
   const lockLease = lockLeaseOf(fields);
   const value = checkedValue(fields.bytes("value") ?? new Uint8Array());
-  const waitMs = fields.duration("wait", WAIT_MS_MAX) ?? 0;
+  const waitMs = fields.duration("wait", WAIT_MS_MAX, 0) ?? 0;
   return {
     touches: [...touchesOf("read", name), ...touchesOf("write", name)],
     act: async (context) => {
