@@ -2,6 +2,7 @@ import type { WatchEvent } from "../../client/replies.ts";
 import type { KeyRecord } from "../../core/kv/key-record.ts";
 import type { Acquired, Cleared, Listed, Swap, Swapped } from "../oracles/api-answers.ts";
 import type { Outcome } from "../oracles/history/history.ts";
+import { demand } from "../oracles/violation.ts";
 import type { ApiCaller } from "./connection.ts";
 
 export const API_NAMES = ["http", "etcd"] as const;
@@ -17,6 +18,11 @@ export const CUT_CHANCE = 0.05;
 /** A watched prefix that ends in a digit stands for that key alone, which a node looks up instead of scanning. */
 export function isOneKey(prefix: string): boolean {
   return /\d$/.test(prefix);
+}
+
+/** Call for a refusal that blames the request. Only a feature that awaits the upgrade explains one. */
+export function onMisuse(message: string): void {
+  demand(message.includes("kvadm upgrade status"), "a valid request is not refused", () => message);
 }
 
 export function drawTimeoutMs({ random, isPatient }: ApiCaller): number {

@@ -8,7 +8,7 @@ import { decode, encode, type MessageName } from "../../system/etcd-protocol/cod
 import { EtcdError, isEtcdError, toEtcdError } from "../../system/etcd-protocol/errors.ts";
 import type { MethodName, RequestOf, ResponseOf } from "../../system/etcd-protocol/grpc-client.ts";
 import { METHODS } from "../../system/etcd-protocol/messages.generated.ts";
-import { demand } from "../oracles/violation.ts";
+import { onMisuse } from "./api.ts";
 import { type ApiCaller, connect, type Terms } from "./connection.ts";
 import type { GatewayProcess } from "./simulated-gateway.ts";
 
@@ -91,8 +91,7 @@ function callOf({ port }: GatewayProcess, { host, random }: ApiCaller, signal: A
 
 /** Only a timeout leaves the outcome of a write open. */
 function errorOf(error: EtcdError): KvdError {
-  const isMisuse = error.code === "InvalidArgument" || error.code === "PermissionDenied";
-  demand(!isMisuse, "a valid request is not refused", () => error.message);
+  if (error.code === "InvalidArgument" || error.code === "PermissionDenied") onMisuse(error.message);
   if (isEtcdError(error, "timeout")) return new KvdError(failure("timeout", "unknown", error.message));
   const code = isEtcdError(error, "leaseNotFound") ? "lease_not_found" : "unavailable";
   return new KvdError(failure(code, "not_applied", error.message));

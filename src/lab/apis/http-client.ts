@@ -2,9 +2,8 @@ import type { WatchEvent } from "../../client/replies.ts";
 import { toHex } from "../../core/base/bytes.ts";
 import { hasCode } from "../../core/base/errors.ts";
 import type { Acquired, Cleared, Listed, Swap, Swapped } from "../oracles/api-answers.ts";
-import { demand } from "../oracles/violation.ts";
 import { asRefusal } from "../workload/retries.ts";
-import { type Api, CUT_CHANCE, drawTimeoutMs, isOneKey, STREAM_TIMEOUT_MS } from "./api.ts";
+import { type Api, CUT_CHANCE, drawTimeoutMs, isOneKey, onMisuse, STREAM_TIMEOUT_MS } from "./api.ts";
 import { type ApiCaller, onlyReply } from "./connection.ts";
 import { eventOf, type JsonChange, type JsonItem, recordOf } from "./http-json.ts";
 import { chunksOf, errorOf, type HttpChunk, type HttpProblem, type HttpRequest } from "./http-requests.ts";
@@ -265,7 +264,7 @@ export class HttpClient implements Api {
 function checked(response: HttpChunk): HttpChunk {
   if (response.status < 400 || (response.status === 404 && "Kvd-Revision" in response.headers))
     return response;
-  demand(!MISUSE_STATUSES.includes(response.status), "a valid request is not refused", () => response.text);
+  if (MISUSE_STATUSES.includes(response.status)) onMisuse(response.text);
   throw errorOf(JSON.parse(response.text));
 }
 

@@ -146,7 +146,10 @@ export class LargeDelete {
     const { client, prefix, random } = this.#options;
     const isCount = random.isLucky(0.5);
     const stale = { ...PATIENT, consistency: "stale" } as const;
-    const { revision } = await client.floor(stale);
+    // A sharded range has the revisions of its own group.
+    const { revision } = await (prefix.startsWith(LARGE_PREFIX)
+      ? client.floor(stale)
+      : client.get(prefix, stale));
     const at = { ...stale, prefix, ...(revision > 0 && { revision, minRevision: revision }) };
     if (isCount) return (await client.count(at)).count;
     let count = 0;

@@ -5,6 +5,10 @@ import { hunt } from "./hunt.ts";
 const KEPT = [
   { mutant: "forwarded-write-matched-by-id", seed: 4, rule: /^I20 / },
   { mutant: "read-vote-ignores-shared-votes", seed: 4, rule: /linearizable/ },
+  { mutant: "abandoned-request-frees-lock", seed: 2, rule: /^a lock lasts/ },
+  { mutant: "event-ids-count-on", seed: 5, rule: /^I22 a watch delivers/ },
+  { mutant: "long-poll-ends-inside-revision", seed: 5, rule: /^I22 a watch delivers/ },
+  { mutant: "list-joins-current-pages", seed: 5, rule: /^I22 / },
   { mutant: "watches-evict-bookmarks", seed: 23, rule: /^I42 every poll/ },
   { mutant: "group-stamps-with-any-clock", seed: 41, rule: /^I25 nothing expires early/, hasShards: true },
   { mutant: "recovery-outruns-restore", seed: 12, rule: /^revisions rise across a restore/, hasShards: true },
