@@ -94,13 +94,11 @@ export class ApiAnswers {
 
   /** Awaits a renewal, and checks that it has given the lease its whole TTL. */
   async checkRenewal(who: string, leaseId: number, renew: () => Promise<unknown>): Promise<void> {
-    const sentAt = this.#model.watermark;
+    const sentMs = this.#model.metaAt(this.#model.watermark).timeMs;
     await renew();
-    let isRenewed = false;
-    for (let watermark = sentAt; watermark <= this.#model.watermark && !isRenewed; watermark++) {
-      const lease = this.#model.leasesAt(watermark).get(leaseId);
-      isRenewed = lease !== undefined && lease.expiresMs >= this.#model.metaAt(sentAt).timeMs + lease.ttlMs;
-    }
+    // A revocation may have followed it, even in the same slot.
+    const lease = this.#model.leasesAt(this.#model.watermark).get(leaseId);
+    const isRenewed = lease === undefined || lease.expiresMs >= sentMs + lease.ttlMs;
     demand(
       isRenewed,
       "I20 an answered request was executed",
