@@ -42,6 +42,8 @@ const SHORT = { base: 1e12, sinceMs: Date.UTC(2024, 0), perMs: 100, max: 9e13 };
 const LEAD = 1e13;
 /** About a day of the mark. A store is this far ahead after a quick second restore, or under a slow clock. */
 const LEAD_IGNORED = 1e10;
+/** Two minutes of the mark, which is as far as the clocks of two nodes should differ. */
+const SKEW = 120_000 * SHORT.perMs;
 /** Before 0.12.0, a recovered group continued at this multiple of the time. The cap keeps revisions below 2^52. */
 const RECOVERED = { min: 1e15, perMs: 1_000, max: 4e15 };
 
@@ -65,8 +67,9 @@ export function firstUnusedAt(wallMs: number, revision: number, clusterVersion: 
  */
 export function revisionAfterLoss(wallMs: number, known = RECOVERED.min): number {
   const unused = firstUnusedAt(wallMs, known, CLUSTER_LATEST);
-  // Otherwise the clock is behind, and says nothing about the writes since then.
-  return unused > known ? unused : known + LEAD_IGNORED;
+  if (unused > known) return unused;
+  // Ordinary skew means that little time has passed, and a large step would overtake a restore. A clock that is far behind says nothing.
+  return known + (known - unused < SKEW ? SKEW : LEAD_IGNORED);
 }
 
 /** Whether a revision comes from a group that a release before 0.12.0 has recovered. */

@@ -87,6 +87,9 @@ t.test("revisions rise through any sequence of recoveries and restores", async (
   });
   t.doesNotThrow(() => fc.assert(property));
   t.ok(revisionAfterLoss(0, 2e12) > 2e12 + 1e9, "also under a clock that is behind");
+  const ahead = firstUnusedAt(start + 60_000, 0, CLUSTER_0_12);
+  const restored = firstUnusedAt(start + 300_000, 0, CLUSTER_0_12);
+  t.ok(revisionAfterLoss(start, ahead) < restored, "a skew of a minute does not overtake a restore");
   t.ok(revisionAfterLoss(start) > 1.7e15, "and if nothing is known of the lost group");
   t.equal(firstUnusedAt(start, 1.7e15, CLUSTER_0_9), 250 * start, "the log of 0.11.0 replays as it did");
 });
