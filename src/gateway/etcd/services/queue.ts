@@ -1,5 +1,6 @@
 import { concatBytes, EMPTY_BYTES, equalBytes, keyAfter, prefixEnd } from "../../../core/base/bytes.ts";
 import { hasCode } from "../../../core/base/errors.ts";
+import { DEFAULT_TIMEOUT_MS } from "../../../core/base/limits.ts";
 import { throughOutages } from "../../../core/calls/outages.ts";
 import { mayRead } from "../../../core/kv/access/rights.ts";
 import type { TxnStep } from "../../../core/kv/arguments/operation-parts.ts";
@@ -135,9 +136,10 @@ export class Queue {
       const lifetime = { kind: "lease", leaseId } as const;
       const stored = value ?? record?.value ?? EMPTY_BYTES;
       const put = { kind: "put", key, value: stored, previous: false, lifetime } as const;
-      const { succeeded, revision } = await this.#call.port.execute(
-        ifModifiedAt(key, record?.modRevision ?? 0, put),
-      );
+      // The write may outlast the caller's deadline, because only its result tells `win` which key to remove.
+      const timeoutMs = Math.max(this.#call.options.timeoutMs, DEFAULT_TIMEOUT_MS);
+      const port = this.#call.port.with({ timeoutMs });
+      const { succeeded, revision } = await port.execute(ifModifiedAt(key, record?.modRevision ?? 0, put));
       if (succeeded)
         return { key, createRevision: record?.createRevision ?? revision, modRevision: revision, lease };
     }
@@ -149,6 +151,7 @@ export class Queue {
     while (!signal.aborted) {
       const look = () => this.#predecessorOf(place);
       const { before, revision } = await throughOutages(look, this.#api.timers, signal);
+      if (signal.aborted) break;
       if (before === undefined) return revision;
       for await (const { isPut } of this.changes(before.key, revision)) if (!isPut) break;
     }

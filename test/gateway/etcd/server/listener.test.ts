@@ -67,12 +67,20 @@ async function openEtcdApi(
     ageMs: Number.NEGATIVE_INFINITY as number | undefined,
     sent: 0,
     isLeftBehind: false,
+    members: 3,
     principals: undefined as NodeView["principals"],
     calls: [] as EtcdCall[],
     faults: [] as unknown[],
     refused: [] as string[],
   };
+  const contend = async (_: unknown, call: EtcdCall) => {
+    world.calls.push(call);
+    await once(call.signal, "abort");
+    return {};
+  };
   const services: Services = {
+    Lock: { Lock: contend },
+    Election: { Campaign: contend },
     KV: {
       Range: async ({ limit }) => ({ kvs: [{ value: new Uint8Array(limit * 2 ** 20) }] }),
       Put: async ({ key, value, lease }, call) => {
@@ -117,6 +125,7 @@ async function openEtcdApi(
         status: { ...status, serving: world.hasLeader },
         principalsAgeMs: world.ageMs,
         isLeftBehind: world.isLeftBehind,
+        members: Array.from({ length: world.members }) as NodeView["members"],
         principals: world.principals,
       }) as NodeView,
     clock,
@@ -691,6 +700,25 @@ t.test("the streams of a silent node end with an error after which clients resum
   if (t.ok(world.calls[0]?.signal.aborted))
     await t.rejects(stream[Symbol.asyncIterator]().next(), { message: "etcdserver: server stopped" });
 });
+
+for (const [state, members, isEnded] of [
+  ["silent", 3, true],
+  ["left behind", 3, true],
+  ["silent", 1, false],
+] as const)
+  t.test(`contenders ${isEnded ? "leave" : "stay at"} a ${state} node, one of ${members}`, async (t) => {
+    const { etcd, world, node, calls } = await openEtcdApi(t);
+    const waits = [etcd.call("Lock.Lock", {}), etcd.call("Election.Campaign", {})];
+    const errors = Promise.all(waits.map((wait) => wait.catch(({ message }) => message)));
+    await until("the calls", async () => world.calls.length === 2);
+    Object.assign(world, { members, isLeftBehind: state === "left behind" });
+    await node.look();
+    if (state === "silent") node.tick(SILENT_MS + LEADERLESS_MS);
+    calls.sweep();
+    const ended = world.calls.map(({ signal }) => signal.aborted);
+    if (t.same(ended, [isEnded, isEnded]) && isEnded)
+      t.same(await errors, ["etcdserver: request timed out", "etcdserver: request timed out"]);
+  });
 
 t.test(
   "a node that its disk has left behind ends its watches, and has gRPC repeat calls elsewhere",

@@ -163,3 +163,35 @@ t.test("a canceled unlock does not release a later acquisition", async (t) => {
   await finish();
   t.same(await api.contents(), ["job/1="]);
 });
+
+t.test("a call whose deadline passes while it joins the queue leaves no key", async (t) => {
+  const { api, queueOf } = await simulatedQueue(t);
+  const canceled = new AbortController();
+  const port = api.call().port.with({ timeoutMs: 100 });
+  const call = {
+    ...api.call(),
+    port,
+    options: { timeoutMs: 100, rights: undefined },
+    signal: canceled.signal,
+  };
+  // After the first read, the node's answers stay in the stream.
+  api.afterRead = () => void Object.assign(api.nodeStream, { flush() {} });
+  const ended = queueOf(call).win(1n).catch(String);
+  await api.cluster.runFor(500);
+  canceled.abort();
+  api.afterRead = () => undefined;
+  Reflect.deleteProperty(api.nodeStream, "flush");
+  api.nodeStream.flush();
+  t.match(await api.wait(ended), /canceled/);
+  t.equal((await api.ask("KV.Range", { key: name })).header?.revision, 3, "the key was put and deleted");
+  t.same(await api.contents(), []);
+});
+
+t.test("a call that is canceled as it finds the lock free does not keep it", async (t) => {
+  const { api, queueOf } = await simulatedQueue(t);
+  const canceled = new AbortController();
+  let reads = 0;
+  api.afterRead = () => void (++reads === 2 && canceled.abort());
+  await t.rejects(api.wait(queueOf({ ...api.call(), signal: canceled.signal }).win(1n)), /canceled/);
+  t.same(await api.contents(), []);
+});
