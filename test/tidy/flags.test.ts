@@ -29,9 +29,9 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   "monitor/findings.ts": ["--timeout", "--endpoints", "--group"],
   "monitor/cluster-findings.ts": ["--at"],
   "monitor/cluster-probe.ts": ["--endpoints", "--key-file"],
-  // A hint can only end a message, and these flags stand in the middle of one.
+  // A hint can only end a message, and these flags stand in the middle of one. The last two are etcd's.
   "backup/format/encryption.ts": ["--identity"],
-  "migration/deployment/to-etcd.ts": ["--etcd-config", "--wal-dir"],
+  "migration/deployment/to-etcd.ts": ["--etcd-config", "--wal-dir", "--quota-backend-bytes"],
 };
 
 function flagsIn({ text }: SourceFile): readonly { readonly flag: string; readonly line: number }[] {

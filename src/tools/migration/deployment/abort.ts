@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import type { Client } from "../../../client/client.ts";
 import { toHex } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
+import type { Slot } from "../../../core/base/ids.ts";
 import { metricOf } from "../../../core/base/metrics.ts";
 import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { isBackupPrincipal } from "../../../core/kv/watched-backups.ts";
@@ -48,24 +49,32 @@ async function abort(migration: Migration, force: boolean): Promise<Aborted> {
     );
   if (journal.stage === "closed") return reopen(migration, journal);
   let lost: string | undefined;
+  /** The first slot that the check has not seen, if this machine's node is running. */
+  let unchecked: Slot | undefined;
   if ("origin" in journal) {
     if (journal.plan !== plan.cluster_id && !force)
       throw unsafe(
         "other_move",
         "this machine was migrated with another plan: specify that one, so that kvd can be checked for new writes",
       );
-    lost = await asAdmin(plan, plan.members, (client) =>
-      writesSince(migration, client, journal.member, journal.origin),
-    );
+    await asAdmin(plan, plan.members, async (client) => {
+      const found = await survey(migration, client, journal.origin);
+      unchecked = found.statuses.find(({ name }) => name === journal.member.name)?.applied;
+      lost = await writesSince(migration, client, journal, found);
+    });
   } else if (await machine.hasAccepted())
     lost = "this node was started manually, so it may have writes that etcd's files lack";
-  if (lost !== undefined && !force)
-    throw hinted(
-      "loseWrites",
-      unsafe("would_lose_writes", `${lost}: kvadm move back copies all writes to etcd`),
-    );
+  if (lost !== undefined && !force) throw wouldLose(lost);
   await machine.services.stopBackup();
   await machine.services.stopNode();
+  // The node kept serving clients between the check and its stop.
+  if (unchecked !== undefined && (await machine.hasWritesFrom(unchecked)))
+    lost ??= "kvd received a write during the abort, which etcd's files may lack";
+  if (lost !== undefined && !force) {
+    await machine.services.startNode();
+    await startBackup(migration, journal.member);
+    throw wouldLose(lost);
+  }
   // Once the data is set aside, a rerun could not tell that the node has accepted nothing.
   if ((await machine.hasAccepted()) === false) {
     const { member, settingsBefore } = journal;
@@ -76,13 +85,13 @@ async function abort(migration: Migration, force: boolean): Promise<Aborted> {
   return { outcome: "given_up", kept, lost };
 }
 
-/** Undefined if kvd certainly has no write that etcd's files lack. */
-async function writesSince(
-  migration: Migration,
-  client: Client,
-  own: PlannedMember,
-  origin: Origin,
-): Promise<string | undefined> {
+function wouldLose(lost: string): Error {
+  const message = `${lost}: kvadm move back copies all writes to etcd`;
+  return hinted("loseWrites", unsafe("would_lose_writes", message));
+}
+
+/** The statuses of the reachable members, and the audited changes to principals if there is a leader. */
+async function survey(migration: Migration, client: Client, origin: Origin) {
   const { members } = migration.plan;
   const limits = { timeoutMs: ANSWER_MS, signal: migration.job.signal };
   const orSilent = (error: unknown) => (error instanceof KvdError ? undefined : Promise.reject(error));
@@ -94,6 +103,17 @@ async function writesSince(
   const statuses = asked.flatMap((status) =>
     status && toHex(status.clusterId) === origin.clusterId ? status : [],
   );
+  return { audit, statuses };
+}
+
+/** Undefined if kvd certainly has no write that etcd's files lack. */
+async function writesSince(
+  migration: Migration,
+  client: Client,
+  { member: own, origin }: { readonly member: PlannedMember; readonly origin: Origin },
+  { audit, statuses }: Awaited<ReturnType<typeof survey>>,
+): Promise<string | undefined> {
+  const { members } = migration.plan;
   const writes = Math.max(origin.revision, ...statuses.map(({ revision }) => revision)) - origin.revision;
   if (writes > 0)
     return `kvd has accepted ${writes === 1 ? "a write" : `${writes} writes`} since revision ${origin.revision}, which etcd's files lack`;

@@ -6,9 +6,12 @@ import { dirname, join } from "node:path";
 import { z } from "zod";
 import type { Client } from "../../../client/client.ts";
 import { openClient } from "../../../client/open.ts";
+import type { Slot } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { hinted, localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { isLoopback } from "../../../core/base/text/endpoint-text.ts";
+import { changedKeysMax } from "../../../core/kv/command.ts";
+import { decodeBatch } from "../../../core/wire/commands/command-codec.ts";
 import { ADMIN_KEY_FILE } from "../../../node/settings/cluster-secrets.ts";
 import { type Config, loadConfig } from "../../../node/settings/config.ts";
 import { readInherited } from "../../../node/settings/inherited.ts";
@@ -131,6 +134,21 @@ export class Machine {
     const log = await readLogOffline(this.dataDirectory(), new SystemCrypto()).catch(() => undefined);
     await log?.close();
     return log && log.recovered.end > FIRST_SLOT;
+  }
+
+  /** Whether a stopped node's log has a command that may change a key, in slot `from` or later. */
+  async hasWritesFrom(from: Slot): Promise<boolean> {
+    const log = await readLogOffline(this.dataDirectory(), new SystemCrypto()).catch(() => undefined);
+    try {
+      for (const { slot, value } of log?.entries() ?? []) {
+        const batch = slot >= from && value.kind === "batch" ? decodeBatch(value.bytes) : "";
+        if (typeof batch !== "string" && batch.commands.some((one) => changedKeysMax(one.operation) > 0))
+          return true;
+      }
+      return false;
+    } finally {
+      await log?.close();
+    }
   }
 
   /** The rollback file, which exists until the rollback completes. */

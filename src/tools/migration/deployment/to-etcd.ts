@@ -11,6 +11,7 @@ import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import { WholeFile } from "../../../system/files/whole-file.ts";
 import { showKey } from "../../../system/text/key-text.ts";
 import type { Sink } from "../../backup/snapshot/snapshot-job.ts";
+import { formatBytes } from "../../monitor/status-table.ts";
 import { openEtcdFile, verifiedHash } from "../snapshot/etcd-file.ts";
 import { type SavedForEtcd, saveForEtcd } from "../snapshot/etcd-save.ts";
 import { certificateProblems } from "./etcd-certificates.ts";
@@ -34,6 +35,7 @@ import { endpointOf, type Plan, type PlannedMember, peerAddress } from "./plan-f
 import { differencesFromEtcd, trialMember } from "./rollback-dry-run.ts";
 import { execute } from "./services.ts";
 import { untilServing } from "./serving.ts";
+import { quotaBytesOf } from "./verdicts.ts";
 
 // The rollback runs on every machine, with the meeting and the journal of the migration (to-kvd.ts). Each machine tests it
 // first. Once all are ready, each closes its etcd listener. The first member then saves the cluster as an etcd snapshot,
@@ -43,6 +45,8 @@ import { untilServing } from "./serving.ts";
 // its file only after it has restored it, and every machine keeps taking part until all have restored it.
 
 const REQUEST_MS = 30_000;
+/** Above this share of its quota, etcd would refuse writes soon after it starts. */
+const QUOTA_SHARE_MAX = 0.9;
 
 type Returning = Extract<Journal, { open: unknown }>;
 
@@ -291,12 +295,23 @@ async function rehearse(
     const reasons = await saveChecked(migration, journal, sink).finally(() => sink.abandon());
     await restore(migration, { member: trial, members: [trial] }, { restorer, path });
     const pauseMs = performance.now() - startMs;
+    await warnOfQuota(migration, member, statSync(path).size);
     const ofFailure = (error: unknown) =>
       force && error instanceof ProgramError ? [error.message] : Promise.reject(error);
     reasons.push(...(await differencesFromEtcd(migration, trial, restorer).catch(ofFailure)));
     demandSame(migration, reasons, force);
     return pauseMs;
   });
+}
+
+/** kvd's quota is larger than etcd's, or absent, so the data may have outgrown etcd. */
+async function warnOfQuota(migration: Migration, member: PlannedMember, bytes: number): Promise<void> {
+  const quotaBytes = quotaBytesOf((await ownEtcd(migration, member, "back to etcd")).flags);
+  if (bytes < QUOTA_SHARE_MAX * quotaBytes) return;
+  migration.say(
+    `warning: etcd's database will take ${formatBytes(bytes)}, and etcd refuses writes above ${formatBytes(quotaBytes)}: ` +
+      "raise its --quota-backend-bytes before you start it",
+  );
 }
 
 /** Saves the cluster, and returns the ways in which etcd would admit a client that kvd rejects. */

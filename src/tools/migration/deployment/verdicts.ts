@@ -40,6 +40,7 @@ export interface Choices {
 
 export const DEFAULT_CLIENT_URL = "http://localhost:2379";
 const MIB = 2 ** 20;
+const DEFAULT_QUOTA_BYTES = 2048 * MIB;
 /** The maximum size of kvd's log, which counts toward its quota. */
 const LOG_MIB = 512;
 /** etcd compacts by revisions only every five minutes, so even a low number leaves watches some history. */
@@ -327,10 +328,18 @@ function listening(setting: keyof typeof HOSTS_SETTINGS, urls: readonly string[]
   return carried(settings);
 }
 
+/** The database size at which etcd refuses writes. */
+export function quotaBytesOf(flags: EtcdFlags | undefined): number {
+  const bytes = numberOf(flags?.get("quota-backend-bytes") ?? "0");
+  return bytes < 0 ? Number.POSITIVE_INFINITY : bytes || DEFAULT_QUOTA_BYTES;
+}
+
+/** Go allows underscores, and treats a leading zero as octal. */
+const numberOf = (value: string): number => Number(value.replaceAll("_", "").replace(/^0(?=\d)/, "0o"));
+
 function numbered(rule: (count: number) => Outcome): Rule {
   return (value) => {
-    // Go allows underscores, and treats a leading zero as octal.
-    const count = Number(value.replaceAll("_", "").replace(/^0(?=\d)/, "0o"));
+    const count = numberOf(value);
     return Number.isSafeInteger(count) ? rule(count) : blocking("expected an integer");
   };
 }

@@ -6,7 +6,9 @@ import { join } from "node:path";
 import t from "tap";
 import { GrpcClient } from "../../../../../src/system/etcd-protocol/grpc-client.ts";
 import { freePorts } from "../../../../../src/tools/dev/ports.ts";
-import { Machine } from "../../../../../src/tools/migration/deployment/machine.ts";
+import { abortMigration } from "../../../../../src/tools/migration/deployment/abort.ts";
+import { Machine, type Migration } from "../../../../../src/tools/migration/deployment/machine.ts";
+import { readPlan } from "../../../../../src/tools/migration/deployment/plan-file.ts";
 import { directoryServices } from "../../../../../src/tools/migration/deployment/services.ts";
 import { machineFindings } from "../../../../../src/tools/migration/deployment/site-findings.ts";
 import { EtcdCluster } from "../../../../framework/etcd/etcd-cluster.ts";
@@ -176,5 +178,45 @@ t.test("an abort notices a new user in a plain cluster", { skip, timeout: 900_00
   await client.call("Auth.UserAdd", { name: "app", password: "secret" });
   t.match(await kvadm("abort", plan, `--dir=${home}`), { status: 8, stderr: /users or roles have changed/ });
   await client.call("Auth.UserDelete", { name: "app" });
+  // A request that has changed nothing is no obstacle.
+  await client.call("KV.DeleteRange", { key: Buffer.from("missing") });
   t.match(await kvadm("abort", plan, `--dir=${home}`), { status: 0, stdout: /no write is lost/ });
 });
+
+t.test(
+  "an abort keeps a late write, and a rollback warns of etcd's quota",
+  { skip, timeout: 900_000 },
+  async (t) => {
+    const dir = mkdtempSync(join(tmpdir(), "kvd-move-"));
+    const etcd = await EtcdCluster.up({ dir, members: 1, flags: ["--quota-backend-bytes=1000000"] });
+    const [flags, plan, home] = [join(dir, "flags"), join(dir, "plan"), join(dir, "kvd")];
+    const [services, client] = [directoryServices(home), new GrpcClient(etcd.urls[0] ?? "")];
+    t.teardown(async () => {
+      client.close();
+      await services.stopBackup().then(services.stopNode);
+      await etcd.down();
+      rmSync(dir, { recursive: true });
+    });
+    const kvadm = (...words: string[]) => runProgram("kvadm", ["move", ...words], { timeoutMs: WAIT_MS });
+    writeFileSync(flags, etcd.commands[0]?.join(" ") ?? "");
+    t.match(await kvadm("plan", flags, `--port=${await freePorts(1)}`, `--out=${plan}`), { status: 0 });
+    await etcd.kill(0, "SIGTERM");
+    t.match(await kvadm("run", plan, `--dir=${home}`), { status: 0 });
+    const key = Buffer.from("late");
+    const stopNode = () =>
+      client.call("KV.Put", { key, value: new Uint8Array(2 ** 20) }).then(services.stopNode);
+    const migration = {
+      plan: await readPlan(plan),
+      machine: new Machine({ ...services, stopNode }),
+      job: { signal: new AbortController().signal, onProgress() {}, onNote() {} },
+      waitMsMax: WAIT_MS,
+    } as unknown as Migration;
+    await t.rejects(abortMigration(migration, false), { code: "would_lose_writes" });
+    const read = () => client.call("KV.Range", { key, countOnly: true }).catch(() => undefined);
+    t.equal((await until("kvd serves again", read, WAIT_MS)).count, 1);
+    t.match(await kvadm("back", plan, `--dir=${home}`, "--dry-run"), {
+      status: 0,
+      stderr: /warning: .* raise its --quota-backend-bytes/,
+    });
+  },
+);
