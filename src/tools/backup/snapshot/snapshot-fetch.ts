@@ -43,15 +43,25 @@ export interface RemoteSnapshot extends Omit<PulledSnapshot, "manifest"> {
   readonly manifest: SnapshotManifest;
 }
 
-/** Requests a snapshot from a group member. */
+/** Requests a snapshot from a group member. Unless the caller has named one, a member that fails is replaced by the next. */
 export async function fetchSnapshot(group: AskedGroup, fetching: Fetching): Promise<RemoteSnapshot> {
   const { job, maxAgeMs, sender, chunkTimeoutMs = TIMEOUT_MS } = fetching;
-  const address = group.id === ROOT_GROUP && sender !== undefined ? sender : bestOf(group).address;
-  const least = await watermarkOf(fetching, group, address);
-  job.onProgress(undefined, `a snapshot is being created by ${formatEndpoint(address)}`);
-  const limits = { timeoutMs: chunkTimeoutMs, signal: job.signal };
-  const snapshot = await group.operator.snapshot(address, { least, maxAgeMs, ...limits });
-  return { ...snapshot, manifest: manifestOf(snapshot.manifest) };
+  const [best, ...spares] = group.id === ROOT_GROUP && sender !== undefined ? [sender] : sendersOf(group);
+  const least = await watermarkOf(fetching, group, best);
+  const options = { least, maxAgeMs, timeoutMs: chunkTimeoutMs, signal: job.signal };
+  for (let address = best; ; ) {
+    const endpoint = formatEndpoint(address);
+    job.onProgress(undefined, `a snapshot is being created by ${endpoint}`);
+    try {
+      const snapshot = await group.operator.snapshot(address, options);
+      return { ...snapshot, manifest: manifestOf(snapshot.manifest) };
+    } catch (error) {
+      const next = spares.shift();
+      if (next === undefined || !(error instanceof KvdError && error.failure.retryable)) throw error;
+      job.onNote(`asking another member, because ${endpoint} provided no snapshot: ${error.message}`);
+      address = next;
+    }
+  }
 }
 
 /** A slot above all acknowledged changes. Without a quorum, warns and uses the node's applied slot. */
@@ -72,11 +82,12 @@ async function watermarkOf(
   }
 }
 
-/** An up-to-date follower, or else the most advanced member. */
-function bestOf({ id, members }: AskedGroup): PolledMember {
+/** The up-to-date followers, and then the other members, most advanced first. */
+function sendersOf({ id, members }: AskedGroup): readonly [Address, ...Address[]] {
   const appliedOf = ({ status }: PolledMember): number => status?.applied ?? 0;
   const answering = members.filter(({ status }) => status !== undefined);
-  const [first] = answering.toSorted((left, right) => appliedOf(right) - appliedOf(left));
+  const ranked = answering.toSorted((left, right) => appliedOf(right) - appliedOf(left));
+  const [first] = ranked;
   if (first === undefined) {
     const message =
       id === ROOT_GROUP
@@ -86,8 +97,10 @@ function bestOf({ id, members }: AskedGroup): PolledMember {
   }
   const leader = leaderOf(members);
   const least = appliedOf(first) - LAG_SLOTS_MAX;
-  // Prefer a follower, because a snapshot would slow the leader down.
-  return answering.find((member) => member !== leader && appliedOf(member) >= least) ?? first;
+  // A snapshot would slow the leader down. Without a leader, a member that lags cannot catch up.
+  const followers = answering.filter((member) => leader && member !== leader && appliedOf(member) >= least);
+  const [best = first, ...others] = new Set([...followers, ...ranked]);
+  return [best.address, ...others.map(({ address }) => address)];
 }
 
 function manifestOf(encoded: Uint8Array): SnapshotManifest {
