@@ -56,7 +56,13 @@ async function acquire(run: Run, client: Client, subject: string): Promise<HeldL
   const obstacle = `another kvadm command is changing ${subject}`;
   for (let attempt = 0; performance.now() < endMs; attempt++) {
     try {
-      if ((await client.lease(leaseId)).lease === undefined) return await grant(client, leaseId);
+      const { lease } = await client.lease(leaseId);
+      if (lease === undefined) return await grant(client, leaseId);
+      // A user may choose any lease ID. That must not keep an admin from rotating its key or restricting it.
+      if (lease.owner !== undefined || lease.ttlMs !== TTL_MS) {
+        const note = `kvadm: warning: another client has lease ${leaseId}, so this command runs without its lock\n`;
+        return void print(run, { note });
+      }
     } catch (error) {
       if (hasCode(error, "forbidden")) return undefined;
       if (!hasCode(error, "lease_exists") && !hasCode(error, "lease_not_found")) throw error;
