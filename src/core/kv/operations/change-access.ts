@@ -109,7 +109,7 @@ function changeRole(
   return failure("bad_value", "not_applied", `the role ${name} has no grant for ${intervalText(change)}`);
 }
 
-function addsRow({ kind }: AccessChange): boolean {
+export function addsRow({ kind }: AccessChange): boolean {
   return kind === "add-principal" || kind === "add-role";
 }
 

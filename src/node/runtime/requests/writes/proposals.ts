@@ -78,6 +78,14 @@ export class Proposals {
     return this.#queue.slice(this.#head).some(({ command }) => test(command.operation));
   }
 
+  /** The number of queued and proposed operations that match the predicate. */
+  countPending(test: (operation: Operation) => boolean): number {
+    let count = this.#queue.slice(this.#head).filter(({ command }) => test(command.operation)).length;
+    for (const { batch } of this.#bySlot.values())
+      count += batch.commands.filter(({ operation }) => test(operation)).length;
+    return count;
+  }
+
   enqueue(admitted: Admitted): void {
     this.#queue.push(admitted);
     this.#queuedBytes += admitted.bytes.length;

@@ -18,6 +18,7 @@ import {
   versionNeeded,
 } from "../../../../core/kv/command.ts";
 import { encodeBindings } from "../../../../core/kv/exactly-once/bindings.ts";
+import { addsRow } from "../../../../core/kv/operations/change-access.ts";
 import { reservesStop } from "../../../../core/kv/stop-reservation.ts";
 import { encodeBatch } from "../../../../core/wire/commands/command-codec.ts";
 import type { Stamp } from "../../cluster-clock.ts";
@@ -97,7 +98,7 @@ export class Writes {
         isFull:
           this.#proposals.isFull || (!state.hasCapacity && command.operation.kind !== "lease-keep-alive"),
         expiries: machine.expiries.size,
-        principals: machine.principals.used,
+        principals: machine.principals.used + this.#pendingPrincipals(command.operation),
         clusterVersion: isFinish ? this.#context.disks.commonVersion : usableVersion(this.#context),
         noSpace: noSpace && this.#mayExceedSpace(command.operation, principal) ? undefined : noSpace,
       });
@@ -164,6 +165,14 @@ export class Writes {
         origin,
         failure("lost_leadership", "unknown", "this node lost leadership before the outcome was known"),
       );
+  }
+
+  /** The state machine does not limit `principal-create`, and clients cannot decode a table far beyond the limit. */
+  #pendingPrincipals({ kind }: Operation): number {
+    if (kind !== "principal-create") return 0;
+    return this.#proposals.countPending(
+      (other) => other.kind === kind || (other.kind === "change-access" && addsRow(other.change)),
+    );
   }
 
   /** A holder must not renew a different lease that has reused its lease's id. */

@@ -12,11 +12,13 @@ import {
   PRINCIPALS_MAX,
   SLOT_KEYS_MAX,
   TXN_BYTES_MAX,
+  VERIFIER_BYTES,
 } from "../../../../../src/core/base/limits.ts";
 import type { Command, Operation } from "../../../../../src/core/kv/command.ts";
 import { encodeCommand } from "../../../../../src/core/wire/commands/command-codec.ts";
 import { EmptyBatchPacer } from "../../../../../src/node/runtime/requests/writes/proposal-order.ts";
 import { admissionRefusal, type Load } from "../../../../../src/node/runtime/requests/writes/writes.ts";
+import { KeyedCluster } from "../../../../framework/simulation/keyed-cluster.ts";
 import { virtualCluster } from "../../../../framework/simulation/virtual-cluster.ts";
 
 t.test("the next empty batch waits for the last one, and a tenth of a second", async (t) => {
@@ -137,4 +139,15 @@ t.test("a write outlasts the time in which a new leader offers a wall clock that
   await cluster.runFor(3000);
   for (const name of ["offeredMs", "isLeading"]) Reflect.deleteProperty(time, name);
   t.has(await ended(put), { version: 1 });
+});
+
+t.test("concurrent requests cannot exceed the limit on principals", async (t) => {
+  const cluster = new KeyedCluster();
+  const { admin } = cluster;
+  const user = { role: "read-only", verifier: new Uint8Array(VERIFIER_BYTES), timeoutMs: 1_000 } as const;
+  await cluster.ended(admin.principals());
+  const roles = ["a", "b"].map((name) => admin.changeAccess({ kind: "add-role", name }));
+  const users = Array.from({ length: PRINCIPALS_MAX + 5 }, (_, at) => admin.createPrincipal(`u${at}`, user));
+  await cluster.ended(Promise.allSettled([...roles, ...users]));
+  t.equal((await cluster.ended(admin.principals())).principals.length, PRINCIPALS_MAX - roles.length);
 });
