@@ -115,7 +115,7 @@ export const REPORT_ROUTES: readonly Route[] = [
     parameters: READ_PARAMETERS,
     document: {
       tag: TAG,
-      summary: "Lists principals by id, without their secrets. Admins only.",
+      summary: "Lists principals by id, without their secrets. Admins and backup users only.",
       replies: {
         200: jsonContent(
           "all principals",

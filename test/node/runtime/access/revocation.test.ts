@@ -1,4 +1,5 @@
 import t from "tap";
+import type { Client } from "../../../../src/client/client.ts";
 import { newToken, verifierOf } from "../../../../src/system/io/principal-token.ts";
 import { credentialsOf, KeyedCluster } from "../../../framework/simulation/keyed-cluster.ts";
 
@@ -14,6 +15,18 @@ t.test("a principal that is made again has no lease of the earlier one", async (
   t.equal(await cluster.codeOf(second.keepLeaseAlive(leaseId)), "lease_not_found");
   t.equal(await cluster.codeOf(second.revokeLease(leaseId)), "lease_not_found");
   t.equal(textOf((await cluster.ended(cluster.admin.get("old/a"))).record?.value), "1");
+});
+
+t.test("a request id survives a rotation, but not a new principal with the same id", async (t) => {
+  const cluster = new KeyedCluster();
+  const identity = { client: new Uint8Array(16).fill(7), sequence: 1, repeatableMs: 60_000 };
+  const put = async (client: Client) => (await cluster.ended(client.put("a", "1", { identity }))).revision;
+  const first = await put(await cluster.principal(newToken("web")));
+  const rotated = newToken("web");
+  await cluster.ended(cluster.admin.rotatePrincipal("web", { verifier: verifierOf(rotated) }));
+  t.equal(await put(cluster.client({ credentials: credentialsOf(rotated) })), first);
+  await cluster.ended(cluster.admin.revokePrincipal("web"));
+  t.equal(await put(await cluster.principal(newToken("web"))), first + 1);
 });
 
 t.test("the last admin stays, also when two are revoked at once", async (t) => {
