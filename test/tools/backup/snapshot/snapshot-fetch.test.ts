@@ -35,13 +35,12 @@ t.test("a follower with a full disk is passed over, unless it was named", async 
 
 t.test("without a quorum, the survivor with the most writes sends the snapshot", async (t) => {
   const { cluster, client, ended, leader, preferred, others, notes, fetch } = await clusterOf(5);
-  preferred.kill();
+  for (const { name } of [leader(), ...others]) cluster.network.cut(name, preferred.name);
   await ended(client.put("second", "v"));
   await cluster.runFor(1_000);
   for (const member of [leader(), ...others.slice(1)]) member.kill();
-  for (const { name } of others) cluster.network.cut(name, preferred.name);
-  preferred.start();
   await cluster.runFor(3_000);
+  t.equal(preferred.status()?.keys, 1);
   t.match(await fetch(), { servedBy: others[0]?.name, manifest: { machine: { keyCount: 2 } } });
   t.match(notes, [/^no quorum is reachable/]);
 });
