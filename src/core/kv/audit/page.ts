@@ -1,7 +1,7 @@
 import { compareBytes, prefixEnd } from "../../base/bytes.ts";
 import { ROOT_GROUP } from "../../base/ids.ts";
-import { AUDIT_PAGE_MAX } from "../../base/limits.ts";
-import { BOOLEAN, BYTES, listOf, optional, struct, TEXT, WHOLE } from "../../base/shape.ts";
+import { AUDIT_PAGE_MAX, TXN_BYTES_MAX } from "../../base/limits.ts";
+import { BOOLEAN, BYTES, encodeShape, listOf, optional, struct, TEXT, WHOLE } from "../../base/shape.ts";
 import type { KeyInterval } from "../key-record.ts";
 import type { ClockUncertainty, TimeSpan } from "./clock-uncertainty.ts";
 import { AUDIT_ENTRY, AUDIT_KIND, type AuditEntry, type AuditKind } from "./entry.ts";
@@ -71,8 +71,17 @@ export function auditPage(
     .filter(({ id, wallMs }) => (wallMs >= sinceMs && wallMs <= untilMs) || mayBeWithin(id, wallMs))
     .filter((entry) => entry.who === (who ?? entry.who) && entry.what === (what ?? entry.what))
     .filter(({ deleted }) => keys === undefined || (deleted !== undefined && overlap(deleted, keys)));
-  const entries = found.slice(0, Math.min(question.limit, AUDIT_PAGE_MAX));
+  const entries = fitting(found.slice(0, Math.min(question.limit, AUDIT_PAGE_MAX)));
   return { entries, more: found.length > entries.length, limit: trail.limit, dropped: trail.dropped };
+}
+
+/** The first entries that fit in one message. One that lists a principal's rights can take several KB. */
+function fitting(entries: readonly AuditEntry[]): readonly AuditEntry[] {
+  let bytes = 0;
+  return entries.filter((entry) => {
+    bytes += encodeShape(AUDIT_ENTRY, entry).length;
+    return bytes <= TXN_BYTES_MAX;
+  });
 }
 
 /** Another group may be removed before its clock stall ends. */

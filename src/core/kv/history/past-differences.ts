@@ -9,8 +9,11 @@ import { NextChange } from "./next-change.ts";
 import { type FoundRecord, PastRecord, type PastSource } from "./past-record.ts";
 import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
 
-/** Approximate encoded size of a difference, excluding its key and values. */
-const DIFFERENCE_BYTES = 96;
+/**
+ * The largest encoded size of a difference, excluding its key and values. A lower estimate could overfill the message,
+ * because the last difference of a full page may add two of the largest values.
+ */
+const DIFFERENCE_BYTES = 256;
 
 /** Both revisions are at least `compacted`, at each run. Only `since` may be 0, which stands for the empty store. */
 export interface DifferencesQuery extends Omit<RangeQuery, "scope"> {

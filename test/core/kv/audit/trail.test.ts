@@ -1,6 +1,8 @@
 import t from "tap";
+import { AUDIT_PAGE_MAX, MESSAGE_BYTES_MAX } from "../../../../src/core/base/limits.ts";
+import { encodeShape } from "../../../../src/core/base/shape.ts";
 import { AUDIT_KINDS, type AuditNote } from "../../../../src/core/kv/audit/entry.ts";
-import { type AuditQuestion, auditPage } from "../../../../src/core/kv/audit/page.ts";
+import { AUDIT_ANSWER, type AuditQuestion, auditPage } from "../../../../src/core/kv/audit/page.ts";
 import { AuditTrail } from "../../../../src/core/kv/audit/trail.ts";
 import { fc } from "../../../framework/fast-check.ts";
 import { text } from "../../../framework/fixtures/test-state.ts";
@@ -95,4 +97,13 @@ t.test("a page has the newest entries that pass every filter", async (t) => {
     ["", "ap", "app/x", "app0"].map((prefix) => ids({ prefix: text(prefix) })),
     ["3,2", "2", "2", ""],
   );
+});
+
+t.test("a page of long entries fits in a message", async (t) => {
+  const trail = new AuditTrail([]);
+  for (let index = 0; index < AUDIT_PAGE_MAX; index++) trail.add(note("admin", "r".repeat(4_500)));
+  const all = { sinceMs: undefined, untilMs: undefined, who: undefined, what: undefined };
+  const page = auditPage(trail, { ...all, prefix: undefined, before: undefined, limit: AUDIT_PAGE_MAX });
+  t.ok(encodeShape(AUDIT_ANSWER, page).length < MESSAGE_BYTES_MAX);
+  t.same([page.entries[0]?.id, page.more], [AUDIT_PAGE_MAX, true]);
 });

@@ -2,6 +2,11 @@ import { deepStrictEqual } from "node:assert/strict";
 import t from "tap";
 import { Bound } from "../../../../src/core/base/bounds.ts";
 import {
+  EVENTS_PAGE_BYTES_MAX,
+  MESSAGE_BYTES_MAX,
+  VALUE_BYTES_MAX,
+} from "../../../../src/core/base/limits.ts";
+import {
   type DifferencesQuery,
   haveSameValue,
   type KeyDifference,
@@ -9,6 +14,8 @@ import {
 } from "../../../../src/core/kv/history/past-differences.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
 import { keyText } from "../../../../src/core/kv/key-text.ts";
+import { EVENT } from "../../../../src/core/wire/clients/history-fields.ts";
+import { kvd } from "../../../../src/core/wire/schema.generated.js";
 import { fc } from "../../../framework/fast-check.ts";
 import { put, putAll, text } from "../../../framework/fixtures/test-state.ts";
 import { Recorded } from "../recorded.ts";
@@ -89,4 +96,25 @@ t.test("an unchanged key costs no more than a look at its row", async (t) => {
   const page = new PastDifferences(recorded, { ...ALL, since: 1, revision: 3 }).run(budget);
   t.strictSame(page?.kind === "page" && page.differences.map(({ last }) => keyText(last.key)), ["k7"]);
   t.ok(budget.spent < 2_000, `${budget.spent} units of work`);
+});
+
+t.test("a page that ends with the largest values fits in a message, whatever its metadata", async (t) => {
+  const recorded = new Recorded();
+  const query = { ...ALL, limit: 1000, bytesMax: EVENTS_PAGE_BYTES_MAX };
+  const fill = (letter: string): void => {
+    const keys = Array.from({ length: 999 }, (_, index) => [`k${index}`, letter.repeat(474)]);
+    recorded.apply([putAll(Object.fromEntries(keys)), put("z", letter.repeat(VALUE_BYTES_MAX))]);
+  };
+  fill("a");
+  fill("b");
+  const search = new PastDifferences(recorded, { ...query, since: 2, revision: 4 });
+  const page = search.run(new WorkBudget(new Bound(1_000_000)));
+  const lease = { leaseId: 2 ** 52, wideLeaseId: "-9223372036854775807" };
+  const author = { kind: "principal", id: "p".repeat(64) } as const;
+  const events = (page?.kind === "page" ? page.differences : []).map(({ last, before }) => {
+    const [record, previous] = [last.record, before].map((one) => one && { ...one, ...lease });
+    return EVENT.write({ ...last, record, previous, author, wallMs: 2 ** 41, timeLeftMs: 2 ** 38 });
+  });
+  const { length } = kvd.HistoryReply.encode({ events }).finish();
+  t.ok(length > 0 && length < MESSAGE_BYTES_MAX, `${length} bytes`);
 });
