@@ -182,7 +182,7 @@ export type LeaveReason =
   | "kept"
   /** The key's TTL has expired. */
   | "expired"
-  /** The key's lease has expired or was revoked. */
+  /** Its lease has ended, or it is the key of a lock that was released or lost. */
   | "lease_ended"
   /** The key has since been attached to a new lease. */
   | "leased";

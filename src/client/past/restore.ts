@@ -1,5 +1,6 @@
 import { compareBytes, equalBytes } from "../../core/base/bytes.ts";
 import { hasCode, KvdError } from "../../core/base/errors.ts";
+import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { TTL_MS_MIN } from "../../core/base/limits.ts";
 import { keyAccess } from "../../core/kv/access/key-access.ts";
 import { isOverwrittenLock, leaseInKey } from "../../core/kv/lock-key.ts";
@@ -128,8 +129,7 @@ export class Restore {
 
   async *#steps(keysOnly: boolean): AsyncGenerator<RestoreStep, void, undefined> {
     for await (const difference of this.#diff.differences(keysOnly, this.#hasLifetime())) {
-      if (this.#only?.has(ownerOf(this.#source.caller.map, difference.key), difference.revision) === false)
-        continue;
+      if (!this.#isSelected(difference)) continue;
       const leaseId = difference.before?.leaseId ?? 0;
       const reason =
         this.#reasonToLeave(difference) ??
@@ -139,9 +139,18 @@ export class Restore {
     }
   }
 
+  /** If one group has all the keys, a diff shows its revisions without the group, so `only` accepts them too. */
+  #isSelected({ key, revision }: Difference): boolean {
+    if (this.#only === undefined) return true;
+    if (typeof this.seen === "number" && this.#only.has(ROOT_GROUP, revision)) return true;
+    return this.#only.has(ownerOf(this.#source.caller.map, key), revision);
+  }
+
   #reasonToLeave({ key, before, after, author, timeLeftMs }: Difference): LeaveReason | undefined {
     const { ifAbsent, keepNew, only } = this.#options;
     if (after === undefined) {
+      // The lease's owner would hold the lock without knowing it, and so never release it.
+      if (before !== undefined && before.leaseId === leaseInKey(key)) return "lease_ended";
       // The history does not record the key's TTL, so the restored key would never expire.
       const hasTimeLeft = this.from === undefined && this.#stillLeftMs(timeLeftMs) > 0;
       return author?.kind === "expiry" && !hasTimeLeft ? "expired" : undefined;

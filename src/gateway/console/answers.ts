@@ -66,7 +66,7 @@ export type Listing<Name extends string, Row = Item> = Record<Name, readonly Row
 const REASONS: Readonly<Record<string, string>> = {
   changed: "it changed after the plan was made",
   leased: "it belongs to a lease now",
-  lease_ended: "its lease has ended",
+  lease_ended: "its lease has ended, or it is a released lock",
   expired: "it has expired",
   kept: "it was created since",
 };

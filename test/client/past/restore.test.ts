@@ -123,6 +123,16 @@ test("a restore revives no key whose time or lease has ended, and breaks no lock
   t.ok(((await client.get("app/timed")).timeLeftMs ?? 0) > 60_000, "a key that exists keeps its own");
 });
 
+test("a restore does not take a released lock for a lease that lives on", async (t, client) => {
+  const lock = "app/job/0000000000000007";
+  await client.grantLease({ leaseId: 7, ttlMs: 600_000 });
+  await client.put("app/host", "up", { leaseId: 7 });
+  const { revision: from } = await client.put(lock, "", { leaseId: 7 });
+  for (const key of [lock, "app/host"]) await client.delete(key);
+  t.strictSame(await restored(client, { from }), ["put app/host", `lease_ended ${lock}`]);
+  t.strictSame(await contentOf(client), ["app/host=up"]);
+});
+
 test("an interrupted restore of a delete in steps is finished by another", async (t, client) => {
   const keys = Array.from({ length: 10_050 }, (_, index) => prefix + index);
   for (const part of [keys.slice(0, 10_000), keys.slice(10_000)])

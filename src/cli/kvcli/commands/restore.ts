@@ -30,7 +30,7 @@ const REASONS: Readonly<Record<LeaveReason, string>> = {
   changed: "it has changed since the plan",
   kept: "it exists",
   expired: "its TTL has expired",
-  lease_ended: "its lease has ended",
+  lease_ended: "its lease has ended, or it is a released lock",
   leased: "it belongs to a lease now",
 };
 
