@@ -18,10 +18,11 @@ t.setTimeout(0);
 
 for (const { mutant, seed, rule, hasShards } of KEPT)
   t.test(`the simulator's default faults expose the mutant ${mutant}`, async (t) => {
-    const { finding } = await hunt(mutant, {
+    const { finding, effort } = await hunt(mutant, {
       kind: hasShards ? "shard-swarm" : "swarm",
       first: seed,
       seeds: 200,
     });
+    t.comment(`${mutant}: the search ended after ${effort}, counted from seed 1`);
     t.match(finding, { kind: "rule", rule }, finding?.text.split("\n")[0] ?? "no seed exposes it");
   });
