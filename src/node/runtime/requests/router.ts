@@ -273,8 +273,11 @@ export class Router {
         return group.queries.read(origin, request);
       case "leases":
         return group.queries.read(origin, { ...request, rights });
-      case "map":
-        return group.queries.read(origin, { ...request, members: roster.members, rights });
+      case "map": {
+        // A gateway routes the requests of all its callers by one map, so it needs every prefix.
+        const own = this.#context.rights.of(origin.link);
+        return group.queries.read(origin, { ...request, members: roster.members, rights: own });
+      }
       case "watch":
         return group.queries.watch(origin, request);
       case "load":
