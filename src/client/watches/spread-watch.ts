@@ -17,7 +17,7 @@ import { eventsOf, markMidDelete, pollPage, WAIT_MS } from "./watch-poll.ts";
 import type { Lane, WatchPosition } from "./watch-position.ts";
 import { advanced, lanesOf, nextRevisionOf, placedMarks } from "./watch-position.ts";
 
-/** After this many consecutive `moved` responses with no move in progress, assume a needed move was pruned. */
+/** After this many consecutive `moved` responses to one lane with no move in progress, assume a needed move was pruned. */
 const LOST_AFTER = 100;
 
 /** A lane's request, kept until its response is consumed. */
@@ -49,7 +49,8 @@ export class SpreadWatch {
     | { readonly lane: Lane; readonly skip: number; readonly held: readonly EventItem[] }
     | undefined;
   #needsCursor: boolean;
-  #movedInARow = 0;
+  /** By `placeOf`, because the pages of other lanes say nothing about a refused one. */
+  readonly #movedInARow = new Map<string, number>();
   #onOutcome: (() => void) | undefined;
 
   /** `from` is the revision that the watch had reached in the root group. It is ignored if the plan has a position. */
@@ -138,7 +139,7 @@ export class SpreadWatch {
     const held = ready.at(-1)?.revision === next ? ready.splice(-1) : [];
     const events = eventsOf(ready, next);
     if (outcome.page.midDelete) markMidDelete(events);
-    this.#movedInARow = 0;
+    this.#movedInARow.delete(placeOf(lane));
     this.#reading = { lane, next };
     this.#unfinished = skip === 0 ? undefined : { lane: { ...lane, from: next }, skip, held };
     if (events[0]?.kind === "progress") this.#endPage();
@@ -227,9 +228,15 @@ export class SpreadWatch {
       (mark) => mark.group === lane.group && mark.from < oldest && wasReleased(map, mark),
     );
     if (lost !== undefined) throw forgotten(map, lost);
-    if (map.move === undefined && map.past.length === PAST_MOVES_MAX && ++this.#movedInARow > LOST_AFTER)
-      throw forgotten(map, lane);
+    if (map.move !== undefined || map.past.length < PAST_MOVES_MAX) return;
+    const count = (this.#movedInARow.get(placeOf(lane)) ?? 0) + 1;
+    if (count > LOST_AFTER) throw forgotten(map, lane);
+    this.#movedInARow.set(placeOf(lane), count);
   }
+}
+
+function placeOf({ group, from }: Lane): string {
+  return `${group} ${from}`;
 }
 
 /** Whether the lane's group has given its shards away since `from`, so that no other group has its next changes. */

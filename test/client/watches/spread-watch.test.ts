@@ -116,3 +116,40 @@ t.test(
     t.match(await ended(watch.next()), [{ key: behind, revision: 5, endsRevision: true }]);
   },
 );
+
+t.test("changes in other keys do not hide that a watch has lost some shards", async (t) => {
+  const { cluster, ended } = virtualCluster(1);
+  const host = cluster.newHost("watcher");
+  host.start(() => undefined);
+  const position = [
+    { start: text("t"), end: prefix, from: 100 },
+    { start: prefix, end: text("u0"), from: 20 },
+  ];
+  const watch = new SpreadWatch(
+    {
+      start: text("t"),
+      end: text("u0"),
+      from: 0,
+      position,
+      previous: false,
+      progress: false,
+      consistency: LINEARIZABLE,
+      timeoutMs: 3000,
+    },
+    {
+      map: { ...EMPTY_MAP, past: OTHER_MOVES },
+      timers: cluster.seams(host).timers,
+      async ask(_target, question) {
+        const from = "from" in question ? question.from : 0;
+        if (from === 20) throw new KvdError(failure("moved", "not_applied", "the keys have moved"));
+        await host.sleep(200);
+        return { body: { events: [], next: Number(from) + 1, skip: 0 } } as never;
+      },
+    },
+    { from: 0, signal: new AbortController().signal },
+  );
+  async function read(): Promise<void> {
+    for (let page = 0; page < 300; page++) await watch.next();
+  }
+  await t.rejects(ended(read()), { name: "KvdError", failure: { code: "compacted" } });
+});
