@@ -43,3 +43,29 @@ t.test("groups that refuse to clear a range get steps, which delete only that ra
   t.match(await cluster.ended(client.deleteRange({ start: "t", end: "w" })), { count: 4, more: false });
   t.same(await keysLeft(), ["a", "z"]);
 });
+
+t.test("a delete reports more keys if new ones have used up its limit", async (t) => {
+  const putEach = (...keys: string[]) => Promise.all(keys.map((key) => client.put(key, "")));
+  await cluster.ended(putEach("u/5", "u/6"));
+  t.match(await cluster.ended(client.deleteRange({ prefix: "u/", limit: 2 })), { count: 2, more: false });
+  await cluster.ended(putEach("u/5", "u/6"));
+  const { change } = Caller.prototype;
+  const late = ["u/1", "u/2"];
+  t.capture(Caller.prototype, "change", async function (this: Caller, ...asked: Parameters<typeof change>) {
+    const operation = asked[0]();
+    if (operation.kind === "clear-range" && operation.scope) await putEach(...late.splice(0));
+    return change.apply(this, asked);
+  });
+  t.match(await cluster.ended(client.deleteRange({ prefix: "u/", limit: 3 })), { count: 3, more: true });
+});
+
+t.test("a fenced write of a sharded key is rejected", async (t) => {
+  const { revision } = await cluster.ended(client.put("lock", ""));
+  const fence = { key: "lock", token: revision };
+  t.equal(await cluster.codeOf(client.put("a", "", { fence })), "done");
+  t.equal(await cluster.codeOf(client.put("u/1", "", { fence })), "cross_shard");
+});
+
+t.test("a sequential read of a sharded key is linearizable", async (t) => {
+  t.match(await cluster.ended(client.get("u/1", { consistency: "sequential" })), { level: "linearizable" });
+});

@@ -55,13 +55,10 @@ export class SpreadDelete {
         throw new KvdError(wrongCount(found.count, limit));
       await this.#delete({ start, end: found?.nextKey ?? end }, extent);
       const { revision, servedBy } = this.#last;
-      return {
-        count: this.count,
-        more: found?.nextKey !== undefined,
-        before: this.#before,
-        revision,
-        servedBy,
-      };
+      // Keys written since the count may have used up the limit.
+      const more =
+        found?.nextKey !== undefined || (this.count >= limit && (await this.#mayHaveKeys({ start, end })));
+      return { count: this.count, more, before: this.#before, revision, servedBy };
     } catch (error) {
       // The error has no request id, because one group's id cannot retry the whole delete.
       throw error instanceof KvdError
@@ -70,6 +67,14 @@ export class SpreadDelete {
     } finally {
       this.#deadline.end();
     }
+  }
+
+  /** The delete has succeeded even if this read fails. */
+  #mayHaveKeys(interval: KeyInterval): Promise<boolean> {
+    return this.#countKeys(interval, 0).then(
+      ({ nextKey }) => nextKey !== undefined,
+      () => true,
+    );
   }
 
   /** Counts up to `limit` keys, and finds the first one after them. */
