@@ -6,12 +6,14 @@
 
 import { type Failure, failure } from "../../../../core/base/errors.ts";
 import { UNACKNOWLEDGED_MAX } from "../../../../core/base/limits.ts";
+import { decodeShape } from "../../../../core/base/shape.ts";
 import { idOfSender } from "../../../../core/kv/access/rights.ts";
-import { admissionOf, type RequestIdentity } from "../../../../core/kv/command.ts";
+import { admissionOf, type Operation, type RequestIdentity } from "../../../../core/kv/command.ts";
 import { boundClient } from "../../../../core/kv/exactly-once/bindings.ts";
 import { addedBytes } from "../../../../core/kv/exactly-once/exactly-once.ts";
 import { textBytes } from "../../../../core/kv/key-text.ts";
 import { storedOutcome } from "../../../../core/kv/outcome.ts";
+import { MOVE_STEP } from "../../../../core/kv/shards/move-step.ts";
 import type { Group } from "../../group.ts";
 import type { NodeContext } from "../../node-context.ts";
 import type { Origin } from "../../replies.ts";
@@ -25,6 +27,10 @@ const SHARED_PART = 3 / 4;
 const ALARM_PART = 5 / 8;
 /** Renewals and operators' commands may exceed the limit by this factor. */
 const PRIORITY_FACTOR = 9 / 8;
+/** Each shard move copies all results of its source group. It stops at this part of the limit, which leaves room for clients. */
+const MOVE_PART = 7 / 8;
+/** A page with fewer bytes of results has little more than those of the writes in flight. */
+const FEW_RESULTS_BYTES = 16 * 1024;
 /** A connection may take this part of the free space, and a sender as much as is free. */
 const CONNECTION_PART = 1 / 8;
 /** A heavy sender's other connections, such as kvcli's on its host, may each add this much, until it has taken three times what is free. */
@@ -72,6 +78,8 @@ export class ResultBudget {
     // A retry adds nothing, and its client needs the answer.
     const client = boundClient(identity.client, textBytes(principal));
     if (group.state.machine.executed.has(client, identity.sequence)) return undefined;
+    if (this.#bytes >= MOVE_PART * this.#bytesMax && isDeferrableCopy(operation, group))
+      return this.#refusal("shard moves");
     const hasPriority = admissionOf(operation) !== "queued";
     const freeBytes = this.#bytesMax * (hasPriority ? PRIORITY_FACTOR : 1) - this.#bytes;
     if (freeBytes <= 0) return this.#refusal("all clients");
@@ -114,4 +122,13 @@ export class ResultBudget {
 function retentionOf({ acknowledged, deadlineMs }: RequestIdentity, timeMs: number): string {
   if (acknowledged > 0) return "until acknowledged";
   return deadlineMs - timeMs > LASTING_MS ? "lasting" : "brief";
+}
+
+/** Whether this is a shard move's page with many results. Once the copy has caught up, clients may be waiting for its pages. */
+function isDeferrableCopy(operation: Operation, { state }: Group): boolean {
+  const { part } = state.machine.ownedShards;
+  if (operation.kind !== "move-step" || part?.kind !== "copying" || part.cursor.isCaughtUp) return false;
+  const step = decodeShape(MOVE_STEP, operation.step);
+  if (typeof step === "string" || step.kind !== "copy") return false;
+  return step.page.release === undefined && step.page.results.length > FEW_RESULTS_BYTES;
 }

@@ -4,6 +4,7 @@ import { present } from "../../../../../src/core/base/assert.ts";
 import { FIRST_ADMIN } from "../../../../../src/lab/world/encrypted-transport.ts";
 import { settledPromises } from "../../../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../../../src/system/io/system-crypto.ts";
+import { KeyedCluster } from "../../../../framework/simulation/keyed-cluster.ts";
 import { failureOf, SlowCluster } from "../../../../framework/simulation/slow-cluster.ts";
 
 const BYTES_MAX = 400_000;
@@ -120,4 +121,19 @@ t.test("the groups of a node share one limit", async (t) => {
     t.ok(refused > 0 && bytes < BYTES_MAX, `${bytes} bytes`);
     await connect().put("s/{1}", "other");
   });
+});
+
+t.test("shard moves, which copy all results, wait for room instead of taking that of clients", async (t) => {
+  const cluster = new KeyedCluster({ resultsBytesMax: 2_000_000 }, { isPlain: true });
+  const { admin } = cluster;
+  t.teardown(() => admin.close());
+  await cluster.ended(admin.put("a", "1"));
+  await cluster.ended(Promise.all(Array.from({ length: 250 }, () => admin.put("a", "1", keyed(5_000)))));
+  await cluster.ended(admin.shards.spread("s/", 11));
+  await cluster.runFor(8_000);
+  t.equal(await cluster.codeOf(admin.put("b", "1", { timeoutMs: 1_000 })), "done");
+  t.equal(await cluster.codeOf(admin.put("s/1", "1", { timeoutMs: 1_000 })), "done");
+  t.ok((await cluster.ended(admin.shards.view())).map.move, "a move is waiting");
+  await cluster.ended(admin.shards.change(() => [{ kind: "cancel-moves" }]));
+  t.equal(await cluster.codeOf(admin.shards.settled()), "done");
 });
