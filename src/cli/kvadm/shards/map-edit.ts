@@ -21,7 +21,7 @@ import { print, printForPeople } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../shared/session/session.ts";
 import { demandYes } from "../../shared/terminal/confirmation.ts";
-import { awaitMoves, jsonMove } from "./moves.ts";
+import { awaitMoves, jsonMove, refuseUndone } from "./moves.ts";
 
 /** Options shared by commands that modify the shard map. */
 export const EDIT_OPTIONS = {
@@ -69,7 +69,7 @@ export function editMap(run: Run, plan: (layout: Layout) => readonly MapChange[]
     printForPeople(run, planText(edit, isDryRun));
     warnOfLearners(run, edit, members);
     const waits = !isDryRun && run.args.flag("wait");
-    if (waits) await awaitMoves(run, client, edit.map);
+    if (waits) refuseUndone(edit.before.map, edit.map, await awaitMoves(run, client, edit.map));
     const isDone = waits || (dueMoves(edit.map).length === 0 && edit.map.move === undefined);
     const outcome = isDone ? "all shards are in place" : "the shards are moving; see kvadm shard ls";
     const changed =

@@ -1,8 +1,8 @@
 import type { Client } from "../../../client/client.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
-import { hasSwitched, isLost, misplacedCount, type ShardMap } from "../../../core/kv/shards/map.ts";
-import { shardsIn } from "../../../core/kv/shards/shard.ts";
+import { ALL_HOME, hasSwitched, isLost, misplacedCount, type ShardMap } from "../../../core/kv/shards/map.ts";
+import { entryFor, shardsIn } from "../../../core/kv/shards/shard.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { jsonBytes } from "../../../system/text/key-text.ts";
 import { showShards } from "../../../system/text/shard-text.ts";
@@ -14,6 +14,7 @@ import {
 } from "../../../tools/monitor/group-poll.ts";
 import { pollMembers } from "../../../tools/monitor/poll.ts";
 import { type DueMove, showMove } from "../../../tools/shards/due-moves.ts";
+import { unsafe } from "../../../tools/shards/map-guards.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
 import type { Json } from "../../shared/program/result.ts";
@@ -48,8 +49,8 @@ export function moveProgress({ map, groups }: GroupPoll): string | undefined {
   return `moving ${showMove(move)}: ${hasSwitched(map) ? "deleting the old copy" : `${copied} keys copied`}`;
 }
 
-/** Waits for all shard moves. `--timeout`, Ctrl-C or a loss of quorum ends the wait, but not the moves. */
-export async function awaitMoves(run: Run, client: Client, start: ShardMap): Promise<void> {
+/** Waits for all shard moves, and returns the map. `--timeout`, Ctrl-C or a loss of quorum ends the wait, but not the moves. */
+export async function awaitMoves(run: Run, client: Client, start: ShardMap): Promise<ShardMap> {
   const timeoutMs = namedTimeoutOf(run);
   const endMs = performance.now() + (timeoutMs ?? Number.POSITIVE_INFINITY);
   const progress = new ProgressLine(run.terminal, () => performance.now());
@@ -57,7 +58,7 @@ export async function awaitMoves(run: Run, client: Client, start: ShardMap): Pro
   try {
     for (; performance.now() < endMs; await pause(POLL_MS)) {
       const poll = await look(client);
-      if (poll !== undefined && poll.map.move === undefined && misplaced(poll.map) === 0) return;
+      if (poll !== undefined && poll.map.move === undefined && misplaced(poll.map) === 0) return poll.map;
       const text = obstacleOf(poll, start);
       if (text !== obstacle?.text)
         obstacle = text === undefined ? undefined : { text, sinceMs: performance.now(), isTold: false };
@@ -77,6 +78,21 @@ export async function awaitMoves(run: Run, client: Client, start: ShardMap): Pro
   const reason = obstacle?.text ?? "the shards are still moving; check progress with kvadm shard ls";
   const message = `the shard map was updated, but ${reason}`;
   throw new ProgramError(message, { reason: "notApplied", code: "timeout" });
+}
+
+/** Fails if a shard that a command has assigned to another group has ended up where it was. */
+export function refuseUndone(before: ShardMap, planned: ShardMap, settled: ShardMap): void {
+  const isUndone = planned.prefixes.some(({ prefix, owners, targets }) => {
+    const earlier = entryFor(before.prefixes, prefix)?.targets ?? ALL_HOME;
+    const final = entryFor(settled.prefixes, prefix)?.owners ?? ALL_HOME;
+    return targets.some(
+      (to, shard) => to !== earlier[shard] && to !== final[shard] && final[shard] === owners[shard],
+    );
+  });
+  if (isUndone)
+    throw unsafe(
+      "some shards have not moved, because another command canceled or reversed their move: see kvadm shard ls",
+    );
 }
 
 /** Undefined while the root group does not respond. */
