@@ -4,7 +4,7 @@ import { hunt } from "./hunt.ts";
 // If a change to the code alters a seed's run, the search continues with the next seeds. Write the one that it prints here.
 const KEPT = [
   { mutant: "forwarded-write-matched-by-id", seed: 4, rule: /^I20 / },
-  { mutant: "read-vote-ignores-shared-votes", seed: 4, rule: /linearizable/ },
+  { mutant: "read-vote-ignores-shared-votes", seed: 6, rule: /linearizable/ },
   { mutant: "abandoned-request-frees-lock", seed: 2, rule: /^a lock lasts/ },
   { mutant: "event-ids-count-on", seed: 5, rule: /^I22 a watch delivers/ },
   { mutant: "long-poll-ends-inside-revision", seed: 5, rule: /^I22 a watch delivers/ },

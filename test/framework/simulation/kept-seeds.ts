@@ -24,7 +24,7 @@ const MEMBERS_MAX = 3;
 
 export const KEPT_SEEDS: readonly KeptSeed[] = [
   {
-    seed: 17,
+    seed: 66,
     run: "swarm",
     about: "bits flip in the log, and the power fails during a write",
     reaches: ["fault:flipped-bit", "fault:torn-rows"],
@@ -44,7 +44,7 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     needs: ({ transport, joiners }) => transport === "packets" && joiners > 0,
   },
   {
-    seed: 127,
+    seed: 54,
     run: "swarm",
     about: "an encrypted link reaches its greatest age while watches move to new ports",
     reaches: ["situation:link-aged-while-roaming"],
@@ -70,13 +70,13 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     reaches: ["situation:stray-write"],
   },
   {
-    seed: 39,
+    seed: 29,
     run: "shard-swarm",
     about: "shards move and a node stays away for long",
     reaches: ["move:adopted", "fault:absence"],
   },
   {
-    seed: 22,
+    seed: 27,
     run: "shard-swarm",
     about: "shards move and a state is damaged",
     reaches: ["move:adopted", "fault:damage-state"],
