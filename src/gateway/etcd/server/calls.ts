@@ -101,13 +101,12 @@ export class Calls {
       Math.max(this.#open.size / CALLS_MAX, this.#context.heldBytes / HELD_BYTES_MAX) > NEARLY_FULL_SHARE;
     if (node.isSilent) this.#endStreams();
     if (!node.isLeftBehind) this.sentAway.clear();
-    // A contender here would miss its turn while its client renews the lease elsewhere, and so block the whole queue.
-    const missesTurns = node.isLeftBehind || (node.isSilent && node.view?.members.length !== 1);
     for (const call of this.#open) {
       // A unary request may already have been applied, and "no leader" would imply that it was not.
       const { needsLeader, method } = call.exchange;
       if (method.streams !== "none" && this.#belongsElsewhere(call.exchange)) call.end(etcdError("stopped"));
-      if (missesTurns && QUEUED_METHODS.has(method.name)) call.end(etcdError("timeout"));
+      // A contender here would miss its turn while its client renews the lease elsewhere, and so block the whole queue.
+      if (node.isLeftBehind && QUEUED_METHODS.has(method.name)) call.end(etcdError("timeout"));
       if (isLeaderless && needsLeader)
         call.end(method.streams === "none" ? etcdError("timeout") : this.#noLeader(call.exchange));
       if (callers.isFromBeforeAuth(call.caller) && method.streams !== "none") call.end(etcdError("timeout"));

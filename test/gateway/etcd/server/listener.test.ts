@@ -67,7 +67,6 @@ async function openEtcdApi(
     ageMs: Number.NEGATIVE_INFINITY as number | undefined,
     sent: 0,
     isLeftBehind: false,
-    members: 3,
     principals: undefined as NodeView["principals"],
     calls: [] as EtcdCall[],
     faults: [] as unknown[],
@@ -125,7 +124,6 @@ async function openEtcdApi(
         status: { ...status, serving: world.hasLeader },
         principalsAgeMs: world.ageMs,
         isLeftBehind: world.isLeftBehind,
-        members: Array.from({ length: world.members }) as NodeView["members"],
         principals: world.principals,
       }) as NodeView,
     clock,
@@ -701,17 +699,16 @@ t.test("the streams of a silent node end with an error after which clients resum
     await t.rejects(stream[Symbol.asyncIterator]().next(), { message: "etcdserver: server stopped" });
 });
 
-for (const [state, members, isEnded] of [
-  ["silent", 3, true],
-  ["left behind", 3, true],
-  ["silent", 1, false],
+for (const [state, isEnded] of [
+  ["left behind", true],
+  ["silent", false],
 ] as const)
-  t.test(`contenders ${isEnded ? "leave" : "stay at"} a ${state} node, one of ${members}`, async (t) => {
+  t.test(`contenders ${isEnded ? "leave" : "stay at"} a ${state} node`, async (t) => {
     const { etcd, world, node, calls } = await openEtcdApi(t);
     const waits = [etcd.call("Lock.Lock", {}), etcd.call("Election.Campaign", {})];
     const errors = Promise.all(waits.map((wait) => wait.catch(({ message }) => message)));
     await until("the calls", async () => world.calls.length === 2);
-    Object.assign(world, { members, isLeftBehind: state === "left behind" });
+    world.isLeftBehind = state === "left behind";
     await node.look();
     if (state === "silent") node.tick(SILENT_MS + LEADERLESS_MS);
     calls.sweep();
