@@ -2,10 +2,10 @@ import { existsSync } from "node:fs";
 import type { Client } from "../../../client/client.ts";
 import { toHex } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import type { Slot } from "../../../core/base/ids.ts";
 import { metricOf } from "../../../core/base/metrics.ts";
 import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { isBackupPrincipal } from "../../../core/kv/watched-backups.ts";
+import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import { accessDigest } from "../snapshot/etcd-access.ts";
 import { endDryRun } from "./dry-run.ts";
 import { fence } from "./fence.ts";
@@ -49,8 +49,8 @@ async function abort(migration: Migration, force: boolean): Promise<Aborted> {
     );
   if (journal.stage === "closed") return reopen(migration, journal);
   let lost: string | undefined;
-  /** The first slot that the check has not seen, if this machine's node is running. */
-  let unchecked: Slot | undefined;
+  /** The status of this machine's node at the check, if it is running. */
+  let checked: NodeStatus | undefined;
   if ("origin" in journal) {
     if (journal.plan !== plan.cluster_id && !force)
       throw unsafe(
@@ -59,7 +59,7 @@ async function abort(migration: Migration, force: boolean): Promise<Aborted> {
       );
     await asAdmin(plan, plan.members, async (client) => {
       const found = await survey(migration, client, journal.origin);
-      unchecked = found.statuses.find(({ name }) => name === journal.member.name)?.applied;
+      checked = found.statuses.find(({ name }) => name === journal.member.name);
       lost = await writesSince(migration, client, journal, found);
     });
   } else if (await machine.hasAccepted())
@@ -68,8 +68,9 @@ async function abort(migration: Migration, force: boolean): Promise<Aborted> {
   await machine.services.stopBackup();
   await machine.services.stopNode();
   // The node kept serving clients between the check and its stop.
-  if (unchecked !== undefined && (await machine.hasWritesFrom(unchecked)))
-    lost ??= "kvd received a write during the abort, which etcd's files may lack";
+  if (checked !== undefined && (await machine.hasWritesSince(checked)))
+    lost ??=
+      "kvd received a write during the abort, which etcd's files may lack (stop the clients and repeat this command to be sure)";
   if (lost !== undefined && !force) {
     await machine.services.startNode();
     await startBackup(migration, journal.member);

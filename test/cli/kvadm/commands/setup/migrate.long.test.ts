@@ -4,6 +4,7 @@ import { copyFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, wr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
+import { slot } from "../../../../../src/core/base/ids.ts";
 import { GrpcClient } from "../../../../../src/system/etcd-protocol/grpc-client.ts";
 import { freePorts } from "../../../../../src/tools/dev/ports.ts";
 import { abortMigration } from "../../../../../src/tools/migration/deployment/abort.ts";
@@ -205,9 +206,10 @@ t.test(
     const key = Buffer.from("late");
     const stopNode = () =>
       client.call("KV.Put", { key, value: new Uint8Array(2 ** 20) }).then(services.stopNode);
+    const machine = new Machine({ ...services, stopNode });
     const migration = {
       plan: await readPlan(plan),
-      machine: new Machine({ ...services, stopNode }),
+      machine,
       job: { signal: new AbortController().signal, onProgress() {}, onNote() {} },
       waitMsMax: WAIT_MS,
     } as unknown as Migration;
@@ -218,5 +220,9 @@ t.test(
       status: 0,
       stderr: /warning: .* raise its --quota-backend-bytes/,
     });
+    const { header } = await client.call("KV.DeleteRange", { key: Buffer.from("missing") });
+    await services.stopBackup().then(services.stopNode);
+    const status = { applied: slot(1), revision: header?.revision ?? 0 };
+    t.notOk(await machine.hasWritesSince(status), "a request that has changed nothing is no write");
   },
 );
