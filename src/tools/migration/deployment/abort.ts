@@ -9,6 +9,7 @@ import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import { accessDigest } from "../snapshot/etcd-access.ts";
 import { endDryRun } from "./dry-run.ts";
 import { fence } from "./fence.ts";
+import { hasWritesSince } from "./late-writes.ts";
 import { asAdmin, FIRST_SLOT, type Journal, type Migration, type Origin, unsafe } from "./machine.ts";
 import { withMachineLock } from "./machine-lock.ts";
 import { endpointOf, type PlannedMember } from "./plan-file.ts";
@@ -68,9 +69,8 @@ async function abort(migration: Migration, force: boolean): Promise<Aborted> {
   await machine.services.stopBackup();
   await machine.services.stopNode();
   // The node kept serving clients between the check and its stop.
-  if (checked !== undefined && (await machine.hasWritesSince(checked)))
-    lost ??=
-      "kvd received a write during the abort, which etcd's files may lack (stop the clients and repeat this command to be sure)";
+  if (checked !== undefined && (await hasWritesSince(machine.dataDirectory(), checked, migration.job)))
+    lost ??= "kvd received a write during the abort, which etcd's files may lack";
   if (lost !== undefined && !force) {
     await machine.services.startNode();
     await startBackup(migration, journal.member);

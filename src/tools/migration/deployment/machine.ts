@@ -9,14 +9,10 @@ import { openClient } from "../../../client/open.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { hinted, localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { isLoopback } from "../../../core/base/text/endpoint-text.ts";
-import { changedKeysMax } from "../../../core/kv/command.ts";
-import { decodeBatch } from "../../../core/wire/commands/command-codec.ts";
-import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import { ADMIN_KEY_FILE } from "../../../node/settings/cluster-secrets.ts";
 import { type Config, loadConfig } from "../../../node/settings/config.ts";
 import { readInherited } from "../../../node/settings/inherited.ts";
 import { readLogOffline } from "../../../node/storage/offline/offline-log.ts";
-import { readStateOffline } from "../../../node/storage/offline/offline-state.ts";
 import { removeTree } from "../../../system/files/descriptors.ts";
 import { asOwner, isExposed } from "../../../system/files/owner.ts";
 import { textIn } from "../../../system/files/text-file.ts";
@@ -135,27 +131,6 @@ export class Machine {
     const log = await readLogOffline(this.dataDirectory(), new SystemCrypto()).catch(() => undefined);
     await log?.close();
     return log && log.recovered.end > FIRST_SLOT;
-  }
-
-  /** Whether a stopped node has changed a key since this status, or its log has a command that may still do so. */
-  async hasWritesSince({ applied, revision }: Pick<NodeStatus, "applied" | "revision">): Promise<boolean> {
-    const [directory, crypto] = [this.dataDirectory(), new SystemCrypto()];
-    const log = await readLogOffline(directory, crypto).catch(() => undefined);
-    try {
-      // Only the state shows whether a conditional write has changed anything.
-      const state = log && (await readStateOffline(directory, log.stateNumber, crypto));
-      const mark = state?.kind === "state" ? state.mark : undefined;
-      if ((mark?.machine.revision ?? 0) > revision) return true;
-      const from = Math.max(applied, mark?.watermark ?? 0);
-      for (const { slot, value } of log?.entries() ?? []) {
-        const batch = slot >= from && value.kind === "batch" ? decodeBatch(value.bytes) : "";
-        if (typeof batch !== "string" && batch.commands.some((one) => changedKeysMax(one.operation) > 0))
-          return true;
-      }
-      return false;
-    } finally {
-      await log?.close();
-    }
   }
 
   /** The rollback file, which exists until the rollback completes. */

@@ -8,6 +8,7 @@ import { slot } from "../../../../../src/core/base/ids.ts";
 import { GrpcClient } from "../../../../../src/system/etcd-protocol/grpc-client.ts";
 import { freePorts } from "../../../../../src/tools/dev/ports.ts";
 import { abortMigration } from "../../../../../src/tools/migration/deployment/abort.ts";
+import { hasWritesSince } from "../../../../../src/tools/migration/deployment/late-writes.ts";
 import { Machine, type Migration } from "../../../../../src/tools/migration/deployment/machine.ts";
 import { readPlan } from "../../../../../src/tools/migration/deployment/plan-file.ts";
 import { directoryServices } from "../../../../../src/tools/migration/deployment/services.ts";
@@ -223,6 +224,9 @@ t.test(
     const { header } = await client.call("KV.DeleteRange", { key: Buffer.from("missing") });
     await services.stopBackup().then(services.stopNode);
     const status = { applied: slot(1), revision: header?.revision ?? 0 };
-    t.notOk(await machine.hasWritesSince(status), "a request that has changed nothing is no write");
+    t.notOk(
+      await hasWritesSince(machine.dataDirectory(), status, migration.job),
+      "a request that has changed nothing is no write",
+    );
   },
 );
