@@ -243,5 +243,9 @@ t.test("the leader's mistyped address can be corrected through any member", asyn
 
 t.test("a replacement of a former member succeeds again, and one of a mistyped name does not", async (t) => {
   t.match(await kvadm("member replace n4 n3"), { status: 0, stdout: /n4 is no longer a member/ });
-  t.match(await kvadm("member replace n44 n3"), { status: 2, stderr: /no member was ever named 'n44'/ });
+  // The other cluster has restarted a node, which may have lost the audit entry of a removal.
+  t.match(await plain.kvadmLine("member replace n44 n1"), {
+    status: 2,
+    stderr: /no member was ever named 'n44'/,
+  });
 });
