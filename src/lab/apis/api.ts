@@ -12,6 +12,8 @@ export type ApiName = (typeof API_NAMES)[number];
 const TIMEOUTS_MS = [3000, 3000, 3000, 3000, 500, 100, 10] as const;
 /** A stream that is silent for this long is resumed on another node. */
 export const STREAM_TIMEOUT_MS = 6000;
+/** The pause before a watch resumes. */
+export const RESUME_MS = 100;
 /** How often a stream is cut after a message. */
 export const CUT_CHANCE = 0.05;
 

@@ -10,11 +10,10 @@ import type { Event, KeyValue, ResponseHeader } from "../../system/etcd-protocol
 import type { Acquired, Cleared, Listed, Swap, Swapped } from "../oracles/api-answers.ts";
 import { demand } from "../oracles/violation.ts";
 import { asRefusal } from "../workload/retries.ts";
-import { type Api, CUT_CHANCE, drawTimeoutMs, isOneKey, STREAM_TIMEOUT_MS } from "./api.ts";
+import { type Api, CUT_CHANCE, drawTimeoutMs, isOneKey, RESUME_MS, STREAM_TIMEOUT_MS } from "./api.ts";
 import { type ApiCaller, onlyReply } from "./connection.ts";
 import { responsesOf } from "./etcd-requests.ts";
 
-const RESUME_MS = 100;
 const LIST_LIMITS = [0, 0, 3, 10] as const;
 
 /** A client of the etcd API. Like etcd's Go client, it resumes watches, and repeats no write. */

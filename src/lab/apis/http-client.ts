@@ -3,14 +3,21 @@ import { toHex } from "../../core/base/bytes.ts";
 import { hasCode } from "../../core/base/errors.ts";
 import type { Acquired, Cleared, Listed, Swap, Swapped } from "../oracles/api-answers.ts";
 import { asRefusal } from "../workload/retries.ts";
-import { type Api, CUT_CHANCE, drawTimeoutMs, isOneKey, onMisuse, STREAM_TIMEOUT_MS } from "./api.ts";
+import {
+  type Api,
+  CUT_CHANCE,
+  drawTimeoutMs,
+  isOneKey,
+  onMisuse,
+  RESUME_MS,
+  STREAM_TIMEOUT_MS,
+} from "./api.ts";
 import { type ApiCaller, onlyReply } from "./connection.ts";
 import { eventOf, type JsonChange, type JsonItem, recordOf } from "./http-json.ts";
 import { chunksOf, errorOf, type HttpChunk, type HttpProblem, type HttpRequest } from "./http-requests.ts";
 
 const KEYED_CHANCE = 0.7;
 const ATTEMPTS_MAX = 3;
-const RESUME_MS = 100;
 const POLL_WAITS = ["1ms", "100ms", "2s"] as const;
 const LOCK_WAITS = ["0s", "300ms", "2s"] as const;
 const CONSISTENCIES = ["linearizable", "sequential", "stale"] as const;

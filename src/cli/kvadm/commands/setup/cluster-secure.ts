@@ -31,11 +31,11 @@ import { type Growth, growthOf, refuseWaiting } from "../../members/growth.ts";
 import { findPrincipal } from "../../secrets/admin-client.ts";
 import { CERTIFICATE_OPTIONS, writeIfMissing } from "../../secrets/admin-files.ts";
 
-/** `kvadm cluster secure`. */
 const OTHER_ADMIN =
   "kvadm: warning: this cluster already has an admin. If an earlier run created it, " +
   "give all nodes their files from one run: nodes with the keys of different runs cannot communicate\n";
 
+/** `kvadm cluster secure`. */
 export const secureCommand: Command = {
   usage: "secure",
   describe: "enable encryption on a running cluster",
