@@ -79,7 +79,7 @@ export class LockBench {
           const item = { key, record: { modRevision: record.createRevision, ...record, version: 1 } };
           return contenderOf(name, item) ?? [];
         });
-        return { found, revision: this.revision };
+        return { found, revision: this.revision, heldAt: this.revision };
       },
       whenDeleted: (key, _from, signal) => this.#whenDeleted(toHex(key), signal),
       revoke: async (leaseId) => {

@@ -106,7 +106,7 @@ async function leaveQueue(
     const contenders = await requests.contenders(name, { ...timing, keysOnly: true });
     const [holder] = inOrder(contenders.found);
     if (holder === undefined || holder.token > token) return undefined;
-    if (holder.token === token) return contenders.revision;
+    if (holder.token === token) return contenders.heldAt;
     try {
       return void (await requests.remove(key, { ...unchanged, fence: holder.fence }));
     } catch (error) {

@@ -9,6 +9,8 @@ import type { HeldLease } from "./held-lease.ts";
 export interface Contenders {
   readonly found: readonly Contender[];
   readonly revision: number;
+  /** A revision at which the oldest of them held the lock. */
+  readonly heldAt: number;
 }
 
 export interface NewContender {
@@ -103,9 +105,11 @@ export class LockQueue {
     const queue = inOrder(contenders?.found ?? []);
     const index = queue.findIndex((contender) => contender.token === token);
     if (contenders === undefined || index === -1) return { kind: "lost" };
-    const { revision } = contenders;
+    const { revision, heldAt } = contenders;
     const before = queue[index - 1];
-    return before === undefined ? { kind: "mine", revision } : { kind: "behind", key: before.key, revision };
+    return before === undefined
+      ? { kind: "mine", revision: heldAt }
+      : { kind: "behind", key: before.key, revision };
   }
 }
 

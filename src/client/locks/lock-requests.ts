@@ -9,6 +9,7 @@ import type {
   GrantOptions,
   PutOptions,
   RangeOptions,
+  ReadOptions,
   RequestOptions,
   WatchOptions,
   WriteOptions,
@@ -25,7 +26,7 @@ import type {
   WatchEvent,
 } from "../replies.ts";
 import type { QueuePosition } from "./claims.ts";
-import { type Contender, contenderInterval, contenderOf, isContending } from "./contenders.ts";
+import { type Contender, contenderInterval, contenderOf, inOrder, isContending } from "./contenders.ts";
 import type { Leases } from "./leases.ts";
 import type { Contenders, NewContender } from "./lock-queue.ts";
 import type { LockRequests } from "./locks.ts";
@@ -82,18 +83,27 @@ export function lockRequests(
 async function contendersOf(
   client: LockClient,
   name: Uint8Array,
-  options: RangeOptions,
+  options: ReadOptions & { readonly keysOnly?: true },
 ): Promise<Contenders> {
   const found: Contender[] = [];
-  let revision: number | undefined;
+  let first: RangePage | undefined;
   for await (const page of client.pages({ ...options, ...contenderInterval(name) })) {
-    revision ??= page.revision;
+    first ??= page;
     for (const item of page.items) {
       const contender = contenderOf(name, item);
       if (contender !== undefined) found.push(contender);
     }
   }
-  return { found, revision: revision ?? 0 };
+  const revision = first?.revision ?? 0;
+  if (!first?.more) return { found, revision, heldAt: revision };
+  // Contenders can leave between two pages. The oldest that still exists after the last page is the holder.
+  const { keysOnly: _, ...reading } = options;
+  const queue = inOrder(found);
+  for (const [index, { key, token }] of queue.entries()) {
+    const { record, revision: heldAt } = await client.get(key, reading);
+    if (record?.createRevision === token) return { found: queue.slice(index), revision, heldAt };
+  }
+  return { found: [], revision, heldAt: revision };
 }
 
 /**

@@ -93,9 +93,9 @@ export class Locks {
 
   /** Returns the holder and the number of waiters. */
   async holder(name: Bytes, options: ReadOptions): Promise<LockReply> {
-    const { found, revision } = await this.#requests.contenders(lockName(name), options);
+    const { found, heldAt } = await this.#requests.contenders(lockName(name), options);
     const [holder, ...waiters] = inOrder(found);
-    return { holder, waiters: waiters.length, revision };
+    return { holder, waiters: waiters.length, revision: heldAt };
   }
 
   /** Joins the queue. On failure, anything left in the queue expires with its lease. */
