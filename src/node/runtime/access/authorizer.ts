@@ -44,6 +44,7 @@ const NOT_A_MEMBER = failure(
   "not_applied",
   "only members may forward requests, and the sender is not a known member",
 );
+const LINK_CLOSED = failure("unavailable", "not_applied", "the request's connection was closed; try again");
 const FORGED_NOTE = failure("forbidden", "not_applied", "only members may write to the audit trail");
 const UNCONFIRMED = failure(
   "no_leader",
@@ -218,7 +219,10 @@ export class Authorizer {
 
   #recheck({ link, request, command }: Write): Failure | undefined {
     const known = this.#context.rights;
-    const rights = this.#authorRights(request, known.ofRequest(link, request));
+    const ofLink = known.ofRequest(link, request);
+    // A closed link has no permissions, but a retry on a new link may be waiting for this reply.
+    if (ofLink?.id === "") return LINK_CLOSED;
+    const rights = this.#authorRights(request, ofLink);
     return known.refusal(link, request) ?? (rights && forbiddenChange(rights, command.operation));
   }
 

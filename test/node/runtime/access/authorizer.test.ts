@@ -1,4 +1,5 @@
 import t from "tap";
+import { parseRequestId } from "../../../../src/core/calls/request-id.ts";
 import { rightsOf } from "../../../../src/core/kv/access/rights.ts";
 import { MESSAGE_TYPE } from "../../../../src/core/wire/payload.ts";
 import { credentialsOf, FIRST_ADMIN } from "../../../../src/lab/world/encrypted-transport.ts";
@@ -89,6 +90,27 @@ t.test("a new leader drops the writes that it has queued before it learned of a 
     await cluster.host.sleep(100);
     lost.clear();
     t.match(await Promise.all(puts), [/was revoked/, "done"]);
+  });
+});
+
+t.test("a write that a new leader has queued succeeds if its client repeats it on a new link", async (t) => {
+  const { cluster, leader, node, third, lost, play } = await startCluster();
+  await play(async () => {
+    lost.add(MESSAGE_TYPE.accepted);
+    leader.kill();
+    let successor: typeof node | undefined;
+    while (successor === undefined) {
+      await cluster.host.sleep(10);
+      successor = [node, third].find(({ groups }) => groups[0]?.isLeading);
+    }
+    const [first, second] = [cluster.client("former", [successor]), cluster.client("former", [successor])];
+    const { requestId } = await first.put("a", "1", { timeoutMs: 50 }).catch((error) => error);
+    const retry = outcomeOf(second.put("a", "1", { requestId: parseRequestId(requestId)! }));
+    await cluster.host.sleep(50);
+    first.close();
+    await cluster.host.sleep(50);
+    lost.clear();
+    t.equal(await retry, "done");
   });
 });
 
