@@ -44,7 +44,9 @@ export class ClusterClock {
   get timeMs(): number {
     const nowMs = this.#clock.nowMs();
     const wallMs = this.#clock.wallMs();
-    return this.#leading?.clock.stamp(nowMs, wallMs) ?? this.#heard.at(nowMs, wallMs);
+    if (this.#leading !== undefined) return this.#leading.clock.stamp(nowMs, wallMs);
+    // A delayed heartbeat can report a time before that of an applied batch.
+    return Math.max(this.#heard.at(nowMs, wallMs), this.#state.machine.timeMs);
   }
 
   /**

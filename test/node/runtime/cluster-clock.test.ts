@@ -47,3 +47,13 @@ t.test(
     }
   },
 );
+
+t.test("a delayed heartbeat does not take a follower's time below that of an applied batch", async (t) => {
+  let nowMs = 0;
+  const machine = { timeMs: 1000 };
+  const time = new ClusterClock({ nowMs: () => nowMs, wallMs: () => nowMs }, { machine } as never);
+  [nowMs, machine.timeMs] = [100, 1090];
+  time.onApplied();
+  time.hear(1050, ballot(1, nodeId(1)));
+  t.equal(time.timeMs, 1090);
+});
