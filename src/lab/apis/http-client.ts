@@ -31,7 +31,7 @@ type Response<Body> = HttpChunk & { readonly body: Body };
 interface Position {
   start: { readonly from?: number; readonly cursor?: string };
   lastEventId: string | undefined;
-  /** The changes that came with a cursor as their ID. A stream may repeat those of a revision that it has not finished. */
+  /** The changes that a stream may repeat once its keys are sharded: those of a revision that it may not have finished. */
   readonly seen: Set<string>;
 }
 
@@ -235,9 +235,10 @@ export class HttpClient implements Api {
     for await (const chunk of chunksOf(this.#caller, request, { timeoutMs: STREAM_TIMEOUT_MS })) {
       const { kind, id, data } = serverEventOf(chunk);
       const change = `${data.revision} ${data.key}`;
+      const isSharded = id.startsWith("c");
       if (kind === "progress") yield { kind, revision: data.revision };
-      else if (!seen.has(change)) yield eventOf(data, !id.includes("."));
-      if (id.startsWith("c")) seen.add(change);
+      else if (!(isSharded && seen.has(change))) yield eventOf(data, !id.includes("."));
+      if (isSharded || id.includes(".")) seen.add(change);
       position.lastEventId = id;
       if (random.isLucky(CUT_CHANCE)) return;
     }

@@ -14,6 +14,7 @@ import { LastingBackup } from "../workload/lasting-backup.ts";
 import { RepeatedChanges } from "../workload/repeated-changes.ts";
 import { asRefusal } from "../workload/retries.ts";
 import type { Host } from "../world/host.ts";
+import type { DiskPace } from "../world/member-disk.ts";
 import type { ClientProgram } from "../world/nemesis.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import { ShardAnswers } from "./answers.ts";
@@ -33,6 +34,8 @@ const MIX: readonly RequestKind[] = [
   "put-ttl",
   "get",
 ];
+/** Reads wait for range deletes, which remove one key per commit here. On slower disks, reads would time out without a fault. */
+const LARGE_DELETE_PACE_MS_MAX = 10;
 const OF_THE_PAST: readonly RequestKind[] = ["past", "at", "history", "large-delete"];
 const CHANCE = { script: 0.05, duplicate: 0.05, watchPause: 0.02, httpRequest: 0.2, httpWatch: 0.6 } as const;
 /** The maximum number of outstanding requests. */
@@ -53,6 +56,7 @@ export interface ShardProgramOptions {
   readonly history: History;
   readonly isWatching: boolean;
   readonly hasFaults: boolean;
+  readonly pace: DiskPace;
   readonly gateways: readonly SimulatedGateway[];
   /** Set if the machine runs a backup. */
   readonly backupId: number | undefined;
@@ -71,9 +75,12 @@ export class ShardProgram implements ClientProgram {
   /** Undefined without gateways. */
   readonly #http: HttpClient | undefined;
   readonly #duplicates: RepeatedChanges;
+  readonly #mix: readonly RequestKind[];
 
   constructor(name: string, options: ShardProgramOptions) {
     this.#options = options;
+    const allowsLargeDeletes = options.hasFaults || options.pace[1] <= LARGE_DELETE_PACE_MS_MAX;
+    this.#mix = MIX.filter((kind) => allowsLargeDeletes || kind !== "large-delete");
     this.host = options.cluster.newHost(name);
     this.requests = new Requests({
       ...options,
@@ -124,7 +131,7 @@ export class ShardProgram implements ClientProgram {
     if (http && random.isLucky(CHANCE.httpRequest)) this.attempt(() => this.#makeOverHttp(http, family));
     else if (random.isLucky(CHANCE.script)) this.attempt(() => this.#runScript(family));
     else if (random.isLucky(CHANCE.duplicate)) this.attempt(() => this.#sendDuplicate(this.#duplicates));
-    else this.attempt((client) => this.#make(client, random.pick(MIX), family));
+    else this.attempt((client) => this.#make(client, random.pick(this.#mix), family));
   }
 
   async #make(client: Client, kind: RequestKind, family: string): Promise<void> {
@@ -167,7 +174,8 @@ export class ShardProgram implements ClientProgram {
     const options = { endpoints: [random.pick(cluster.present).address], onlyEndpoints: random.isLucky(0.5) };
     const client = new Client(options, this.#seams(sent));
     try {
-      for (const kind of ["incr", "incr", random.pick(MIX)] as const) await this.#make(client, kind, family);
+      for (const kind of ["incr", "incr", random.pick(this.#mix)] as const)
+        await this.#make(client, kind, family);
     } finally {
       client.close();
     }

@@ -80,6 +80,7 @@ export class ShardWorld {
         random: random.fork(),
         gateways: this.gateways,
         hasFaults: plan.faults.length > 0,
+        pace: plan.pace,
         backupId: plan.hasBackup && index === 0 ? 1 : undefined,
         isWatching: index < plan.workload.watchers,
       });
