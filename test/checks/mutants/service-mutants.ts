@@ -7,7 +7,7 @@ import { LeaderPlacement } from "../../../src/node/runtime/leading/leader-placem
 import { override, overrideGetter } from "../../framework/override.ts";
 import { explorer, type Mutant, testFile } from "./mutant.ts";
 
-const TRIAL = testFile("lab/overload/service-trial.long");
+const TRIAL = testFile("lab/overload/service-trial.nightly");
 const FAR_BEHIND = testFile("core/paxos/far-behind");
 
 /** The rules by which a member votes however far behind it is, and by which one bad disk stops no cluster. */
@@ -16,14 +16,14 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     name: "unfit-leader-stays",
     breaks: "a leader keeps the lead although its disk is full or stalled",
     invariants: [46, 47],
-    detectors: [testFile("lab/fitness-trial.long")],
+    detectors: [testFile("lab/fitness-trial.nightly")],
     apply: () => override(LeaderPlacement.prototype, "run", () => () => undefined),
   },
   {
     name: "verdict-ignores-links",
     breaks: "the health verdict assumes that all running members reach each other",
     invariants: [53],
-    detectors: [testFile("lab/health-trial.long")],
+    detectors: [testFile("lab/health-trial.nightly")],
     apply: () =>
       override(groupView, "groupViews", (groupViews) => (facts) => {
         const reaches = facts.reports.map(({ name }) => name);
