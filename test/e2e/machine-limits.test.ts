@@ -135,5 +135,12 @@ t.test(
 
 t.test("a limit of memory that can end the node is named at its start", { skip }, async (t) => {
   const { start } = await newNode(t);
-  t.match((await start("-d 500000")).log, /warning memory_limited limit_bytes=512000000 .*ulimit -d/);
+  const status = execFileSync(process.execPath, ["-p", "fs.readFileSync('/proc/self/status', 'utf8')"]);
+  // What Node itself needs depends on its version.
+  const kib = Number(/VmData:\s+(\d+)/.exec(`${status}`)?.[1]) + 450_000;
+  const limited = await start(`-d ${kib}`);
+  t.match(limited.log, new RegExp(`warning memory_limited limit_bytes=${kib * 1024} .*ulimit -d`));
+  limited.child.kill();
+  await limited.ended;
+  t.notMatch((await start(`-d ${kib + 1_000_000}`)).log, /memory_limited/);
 });

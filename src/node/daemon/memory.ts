@@ -15,17 +15,20 @@ const GROWTH_MAX = 1.2;
 /** V8 begins a full collection when buffers have grown by more than 64 MiB since the last one. */
 const PRESSURE_BYTES = 80 * 1024 * 1024;
 
-/** Thread stacks count against this limit too. A single node with large values crashes at about half of it or less. */
-const DATA_LIMIT_BYTES_MIN = 512 * 1024 * 1024;
-const LIMITS_FILE = "/proc/self/limits";
+/** Thread stacks count against the data limit too. A single node with large values crashes at about half of this or less. */
+const DATA_HEADROOM_BYTES_MIN = 448 * 1024 * 1024;
 
 /** V8 aborts without running any handler when an allocation fails, so the warning has to be logged in advance. */
 export function warnOfMemoryLimit(log: Log): void {
-  const limits = existsSync(LIMITS_FILE) ? readFileSync(LIMITS_FILE, "utf8") : "";
-  const bytes = Number(/^Max data size\s+(\d+)/m.exec(limits)?.[1] ?? Number.POSITIVE_INFINITY);
+  const numberIn = (file: string, pattern: RegExp): number =>
+    Number(existsSync(file) ? pattern.exec(readFileSync(file, "utf8"))?.[1] : Number.NaN);
+  const bytes = numberIn("/proc/self/limits", /^Max data size\s+(\d+)/m);
+  // From version 24 on, Node starts with more than 500 MB that count against the limit.
+  const usedBytes = 1024 * numberIn("/proc/self/status", /^VmData:\s+(\d+)/m);
   const advice =
     "under load the node may run out of memory and crash; raise ulimit -d, or LimitDATA= in its unit";
-  if (bytes < DATA_LIMIT_BYTES_MIN) log("warning", "memory_limited", { limit_bytes: bytes, advice });
+  if (bytes - usedBytes < DATA_HEADROOM_BYTES_MIN)
+    log("warning", "memory_limited", { limit_bytes: bytes, advice });
 }
 
 /**
