@@ -30,11 +30,15 @@ async function writeCommonJs(entry) {
   writeFileSync("commonjs/package.json", '{ "type": "commonjs" }\n');
 }
 
-/** The client guides as one page. Links become text, because the package does not include the rest of the manual. */
+/**
+ * The client guides as one page, with this package's name in their examples. Links become text, because the package does not
+ * include the rest of the manual.
+ */
 function readme() {
-  return ["client", "client-keys", "client-coordination", "recipes", "testing"]
+  return ["client", "client-keys", "client-coordination", "recipes"]
     .map((name) => readFileSync(`../docs/guides/${name}.md`, "utf8"))
     .join("\n")
+    .replaceAll('"kvd/client"', '"kvd-client"')
     .replaceAll(/\[([^[\]]+)\]\([\w./-]+\.md(?:#[\w-]+)?\)/g, "$1");
 }
 

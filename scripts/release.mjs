@@ -35,6 +35,9 @@ mkdirSync(TARGET, { recursive: true });
 console.error("building npm's tarballs");
 for (const directory of [".", "./build/client"])
   outputOf("npm", ["pack", directory, "--loglevel=warn", "--pack-destination", TARGET]);
+// The archive's storage engine is patched only for this CPU.
+const architecture = { x64: "amd64" }[process.arch] ?? process.arch;
+renameSync(join(TARGET, `kvd-${version}.tgz`), join(TARGET, `kvd-${version}-npm-linux-${architecture}.tgz`));
 console.error("building the packages for Linux");
 for (const options of [["--tarball"], ["--node", "system"]]) {
   const paths = outputOf(process.execPath, ["scripts/deb/make.mjs", ...options])

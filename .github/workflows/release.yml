@@ -5,7 +5,10 @@ on:
 permissions:
   contents: read
 jobs:
+  test:
+    uses: ./.github/workflows/ci.yml
   packages:
+    needs: test
     strategy:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
@@ -20,8 +23,13 @@ jobs:
       - uses: actions/upload-artifact@v4
         with:
           name: packages-${{ runner.arch }}
-          path: build/release
+          # The client is the same for every CPU.
+          path: |
+            build/release
+            !build/release/SHA256SUMS
+            ${{ runner.arch != 'X64' && '!build/release/kvd-client-*' || '' }}
   image:
+    needs: test
     strategy:
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
@@ -39,13 +47,33 @@ jobs:
           name: image-${{ runner.arch }}
           path: kvd-*-image-*.tar.gz
   chart:
+    needs: test
     # This runner has Helm.
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     steps:
       - uses: actions/checkout@v5
-      - run: helm lint --strict conf/helm && helm package conf/helm && test -e "kvd-${GITHUB_REF_NAME#v}.tgz"
+      - run: |
+          helm lint --strict conf/helm
+          helm package conf/helm
+          mv "kvd-${GITHUB_REF_NAME#v}.tgz" "kvd-${GITHUB_REF_NAME#v}-chart.tgz"
       - uses: actions/upload-artifact@v4
         with:
           name: chart
           path: kvd-*.tgz
+  draft:
+    needs: [packages, image, chart]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          merge-multiple: true
+      - run: sha256sum -- kvd* > SHA256SUMS
+      # Workflow artifacts expire. A draft is not public until its publisher has checked it.
+      - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "See CHANGELOG.md." kvd* SHA256SUMS
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}

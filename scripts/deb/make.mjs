@@ -39,7 +39,8 @@ if (values.help) {
 }
 const NODE = values.node === "system" ? undefined : bundledNode(values.node);
 const PACKAGE = JSON.parse(fs.readFileSync(join(ROOT, "package.json"), "utf8"));
-const VERSION = `${PACKAGE.version}-${values.revision}`;
+// dpkg sorts a pre-release before its release only if it follows a tilde.
+const VERSION = `${PACKAGE.version.replace("-", "~")}-${values.revision}`;
 const ARCHITECTURE = { x64: "amd64", arm64: "arm64" }[process.arch];
 const PROGRAMS = Object.keys(PACKAGE.bin);
 const MAINTAINER = "The kvd authors <kvd@kvd.invalid>";
