@@ -20,7 +20,7 @@ export function summaryOf(nodes: readonly NodeSpace[], { isDry, isAllHistory }: 
   const [largest] = nodes.toSorted((left, right) => right.diskBytes - left.diskBytes);
   if (largest === undefined) return "";
   const { node, diskBytes, dataBytes, logBytes, history } = largest;
-  const freed = formatBytes(nodes.reduce((sum, { freedBytes }) => sum + freedBytes, 0));
+  const freed = nodes.reduce((sum, { freedBytes }) => sum + freedBytes, 0);
   const parts = [
     [dataBytes, "data"],
     [history.bytes, "history: deleted and overwritten values, for undo and watches"],
@@ -29,9 +29,10 @@ export function summaryOf(nodes: readonly NodeSpace[], { isDry, isAllHistory }: 
   ] as const;
   const [where, who] = nodes.length > 1 ? [` on ${nodes.length} nodes`, `The largest, ${node},`] : ["", node];
   const lines = [
-    `${isDry ? "It would free at least" : "Freed"} ${freed}${where}. ${who} uses ${formatBytes(diskBytes)}, of which about`,
+    `${isDry ? "It would free at least" : "Freed"} ${formatBytes(freed)}${where}. ${who} uses ${formatBytes(diskBytes)}, of which about`,
     ...parts.map(([bytes, what]) => `${formatBytes(bytes).padStart(10)}  ${what}`),
   ];
+  if (freed === 0 && !isDry) lines.push("No file had enough free pages to shrink. New writes reuse them.");
   if (history.bytes > 0 && !isAllHistory)
     lines.push(endOf(history), "To free it sooner, and give up undo: kvadm compact --history now");
   return `\n${lines.join("\n")}\n`;
