@@ -5,6 +5,11 @@ import { parseAst } from "rolldown/parseAst";
 import { fenced, linkTo } from "./markdown.mjs";
 
 const ENTRIES = ["build/src/client/open.d.ts", "build/src/tools/dev/test-server.d.ts"];
+/** Only operator tools and the gateway need the types of these. */
+const FOR_TOOLS =
+  /^(?:Operator|Shards|NodeStatus|AccessChange|StepAnswer|Rights|EtcdPage|Load\w+|ERROR_CODES)$/;
+/** Nearly every method takes these, so linking them would hide the other links. */
+const UBIQUITOUS = ["Address", "RequestOptions", "ChangeOptions"];
 const COMMENT = /\/\*\*.*?\*\//gs;
 const modules = new Map();
 
@@ -75,7 +80,9 @@ function typesIn(path, text) {
 function sections(declarations, level, listed) {
   return declarations.map(({ name, title = name, doc, text, path, members }, index) => {
     const signature = members ? text.slice(0, text.indexOf(" {")) : text;
-    const used = typesIn(path, signature).filter((type) => listed.has(type) && type.name !== name);
+    const used = typesIn(path, signature).filter(
+      (type) => listed.has(type) && ![name, ...UBIQUITOUS].includes(type.name),
+    );
     const own = (members || []).map((member) => {
       const { key } = member.node;
       const suffix = key.name ? `.${key.name}` : `[Symbol.${key.property.name}]`;
@@ -101,6 +108,7 @@ export function libraryPage() {
     if (!isExported && client.some((other) => other.name === name))
       declaration.title = `${name} in the protocol`;
     if (!isExported && !/\/client\/(?!calls\/)/.test(path)) continue;
+    if (FOR_TOOLS.test(name)) continue;
     for (const part of members || [{ text }]) for (const type of typesIn(path, part.text)) listed.add(type);
   }
   const groupOf = (declaration) => {
@@ -109,15 +117,17 @@ export function libraryPage() {
     if (declaration.type === "TSDeclareFunction") return "Functions";
     return client.includes(declaration) ? "Exported types" : "Supporting types";
   };
-  const sorted = [...listed].sort((one, other) => one.name.localeCompare(other.name, "en"));
+  const sorted = [...listed]
+    .filter((one) => client.includes(one) || one.members || !FOR_TOOLS.test(one.name))
+    .sort((one, other) => one.name.localeCompare(other.name, "en"));
   return [
     "# Client library API",
     "This page lists the functions, classes and types of `kvd/client` and `kvd/testing`.",
-    "For an introduction, see the [client guide](../guides/client.md). Start with [`openClient`](#openclient), which returns a [`Client`](#client). Supporting types appear in signatures, but cannot be imported by name.",
+    "For an introduction, see the [client guide](../guides/client.md). Start with [`openClient`](#openclient), which returns a [`Client`](#client). Supporting types appear in signatures, but cannot be imported by name. Most requests take [`RequestOptions`](#requestoptions) or [`ChangeOptions`](#changeoptions). Types that only operator tools need are in the package's type declarations.",
     ["Functions", "Classes", "Exported types", "Supporting types", "Testing"].map((title) => {
       const group = sorted.filter((declaration) => groupOf(declaration) === title);
       const index = [...new Set(group.map(({ name, title }) => linkTo(title ?? name)))].join(", ");
-      return [`## ${title}`, index, sections(group, "###", listed)];
+      return [`## ${title}`, index, sections(group, "###", new Set(sorted))];
     }),
   ];
 }

@@ -14,7 +14,7 @@ import type { MemberStep, MembersView } from "../core/wire/member-messages.ts";
 import type { HashAnswer, LogPage } from "../core/wire/reply-messages.ts";
 import type { ChangeKeysRequest, KeyChange } from "../core/wire/request-messages.ts";
 import type { NodeStatus } from "../core/wire/status-messages.ts";
-import { listOf, misuse, type Names, refuseUnfit, wholeNumber } from "./arguments/misuse.ts";
+import { listOf, misuse, type Names, validateOptions, wholeNumber } from "./arguments/misuse.ts";
 import { REQUEST_NAMES } from "./arguments/option-names.ts";
 import { ownCopy } from "./arguments/own-copy.ts";
 import type { Caller } from "./calls/caller.ts";
@@ -93,7 +93,7 @@ export class Operator {
 
   /** Returns a slot above every change that the root group has acknowledged so far. Requires a quorum. */
   async watermark(options: RequestOptions = {}): Promise<Slot> {
-    refuseUnfit("option", options, REQUEST_NAMES);
+    validateOptions("option", options, REQUEST_NAMES);
     return (await this.#caller.ask(LEADER, { kind: "get", key: ANY_KEY }, options)).applied;
   }
 
@@ -108,7 +108,7 @@ export class Operator {
 
   /**
    * Like `shortenLog`, but also defragments the node's files. Resolves on completion; the status reports any file
-   * that was skipped. The timeout applies to each request. Nodes before 0.6.0 only truncate the log.
+   * that was skipped. The timeout applies to each request.
    */
   async shrink(
     address: Address,
@@ -208,7 +208,7 @@ export class Operator {
 
   /** Returns the side log entries starting at an ID, or only the newest if `from` is 0. */
   async sideLog(from: number, options: RequestOptions = {}): Promise<SidePage> {
-    refuseUnfit("option", options, REQUEST_NAMES);
+    validateOptions("option", options, REQUEST_NAMES);
     return sideLogPage(this.#caller, wholeNumber(from, "from"), options);
   }
 
@@ -238,7 +238,7 @@ export class Operator {
   }
 
   async #changeKeys(address: Address, change: ChangeKeysRequest["change"], options: RequestOptions) {
-    refuseUnfit("option", options, REQUEST_NAMES);
+    validateOptions("option", options, REQUEST_NAMES);
     const how = { ...options, changes: change.kind !== "certificate" || change.text !== "" };
     return (await this.#caller.ask(nodeAt(address), { kind: "change-keys", change }, how)).body;
   }
@@ -270,7 +270,7 @@ export class Operator {
   /** Fetches a snapshot from a node, which makes a new one unless its latest is recent enough. `timeoutMs` applies to each request. */
   async snapshot(address: Address, options: SnapshotOptions): Promise<PulledSnapshot> {
     const target = nodeAt(address);
-    refuseUnfit("option", options, SNAPSHOT);
+    validateOptions("option", options, SNAPSHOT);
     const ask = <Sent extends Question>(question: Sent) => this.#caller.ask(target, question, options);
     return pullSnapshot(ask, options, this.#caller.timers);
   }
@@ -282,7 +282,7 @@ export class Operator {
 
   /** Sets the leader placement policy, overriding any earlier `handOver`. Omitted fields are unchanged. */
   async setLeaderPolicy(policy: Partial<LeaderPolicy>, options: RequestOptions = {}): Promise<void> {
-    refuseUnfit("option", policy, LEADER_POLICY_NAMES);
+    validateOptions("option", policy, LEADER_POLICY_NAMES);
     const preferred =
       policy.preferred === undefined ? undefined : [...new Set(listOf(policy.preferred, "preferred"))];
     const change = { preferred, movesForSpeed: policy.movesForSpeed };
@@ -301,7 +301,7 @@ export class Operator {
     );
   }
 
-  /** One page of the audit trail. Nodes before 0.3.0 do not respond. */
+  /** One page of the audit trail. */
   audit(options: AuditOptions = {}): Promise<AuditPage> {
     return auditPage(this.#caller, options);
   }
@@ -335,7 +335,7 @@ export class Operator {
     question: Sent,
     options: RequestOptions,
   ): Promise<AnswerTo<Sent["kind"]>> {
-    refuseUnfit("option", options, REQUEST_NAMES);
+    validateOptions("option", options, REQUEST_NAMES);
     return (await this.#caller.ask(target, question, options)).body;
   }
 }

@@ -13,7 +13,7 @@ t.test("the generated reference is current", async (t) => {
 t.test("the generator finds each kind of declaration", async (t) => {
   const exported = Object.keys(await import("../../src/client/open.ts"));
   const expected = {
-    library: [...exported, "Operator.handOver", "PutOptions", "ShrinkOptions", "startTestServer"].map(
+    library: [...exported, "Operator.handOver", "PutOptions", "KeyRecord", "startTestServer"].map(
       (name) => `# ${name}\n`,
     ),
     errors: ERROR_CODES,

@@ -79,9 +79,9 @@ export interface PrincipalItem {
   readonly prefix: Uint8Array;
   /** Remaining grace period of the previous secret, in ms. Undefined once that secret is no longer valid. */
   readonly graceLeftMs: number | undefined;
-  /** The key format. Nodes before 0.3.0 always report 1. */
+  /** The key format. */
   readonly format: KeyFormat;
-  /** Identifies the key in client certificates. Not reported before 0.3.0. */
+  /** Identifies the key in client certificates. */
   readonly keyTag?: string;
   /** Permissions in addition to the role's. This field and the next two are omitted if empty. */
   readonly grants?: readonly Grant[];
