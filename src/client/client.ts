@@ -15,7 +15,7 @@ import { fenced } from "./arguments/fence.ts";
 import { answeredAs, consistencyOf, readTarget } from "./arguments/freshness.ts";
 import { bytesOf } from "./arguments/key-bytes.ts";
 import { lossIn } from "./arguments/lossy-json.ts";
-import { refuseUnfit, revisionOf, verifierOf, wholeNumber } from "./arguments/misuse.ts";
+import { revisionOf, validateOptions, verifierOf, wholeNumber } from "./arguments/misuse.ts";
 import type { Modification } from "./arguments/operations.ts";
 import {
   deleteOperation,
@@ -565,14 +565,14 @@ export class Client {
   watch(options: CurrentWatchOptions): Watch | CurrentWatch;
   watch(options: WatchOptions): Watch;
   watch(options: Partial<CurrentWatchOptions>): Watch | CurrentWatch {
-    refuseUnfit("option", options, READ_NAMES.watch);
+    validateOptions("option", options, READ_NAMES.watch);
     const { now, ...others } = options;
     return now ? this.#watches.beginNow(others) : this.#watches.begin(others);
   }
 
   /**
    * Reads one page of changes in a range, for a caller that tracks its own position. Rejects with `compacted` like
-   * `watch`, and with `cross_shard` if the range overlaps a sharded prefix. `_onPart` is never called.
+   * `watch`, and with `cross_shard` if the range overlaps a sharded prefix. The second argument is ignored.
    */
   changes(options: ChangesOptions = {}, _onPart?: (part: ChangesPage) => void): Promise<ChangesPage> {
     return changesPage(this.#caller, options);
@@ -596,26 +596,26 @@ export class Client {
    * accepts any range.
    */
   async revisions(options: RevisionsOptions = {}): Promise<Revisions> {
-    refuseUnfit("option", options, PAST_NAMES.revisions);
+    validateOptions("option", options, PAST_NAMES.revisions);
     return revisionsOf(this.#past, ownCopy(options));
   }
 
   /** Compares a key or range at two points in time. Iterate over the result to stream the differences. */
   async diff(options: DiffOptions): Promise<Diff> {
-    refuseUnfit("option", options, PAST_NAMES.diff);
+    validateOptions("option", options, PAST_NAMES.diff);
     return Diff.of(this.#past, ownCopy(options));
   }
 
   /** Plans the restore of a key or range to an earlier state. Nothing changes until you iterate over the result's `apply`. */
   async restore(options: RestoreOptions): Promise<Restore> {
-    refuseUnfit("option", options, PAST_NAMES.restore);
+    validateOptions("option", options, PAST_NAMES.restore);
     this.#warnOfDropped("restore", options);
     return Restore.of(this.#past, ownCopy({ ...options }));
   }
 
   /** Checks that the given node, or any node, is alive. Needs no quorum. */
   async ping(endpoint?: Address, options: RequestOptions = {}): Promise<PingReply> {
-    refuseUnfit("option", options, REQUEST_NAMES);
+    validateOptions("option", options, REQUEST_NAMES);
     const startMs = this.#caller.clock.nowMs();
     const target = endpoint === undefined ? REPLICA : nodeAt(endpoint);
     const reply = await this.#caller.ask(target, { kind: "ping" }, options);
@@ -634,38 +634,38 @@ export class Client {
 
   /** Waits for an exclusive lock. Waiters are served in order of arrival. */
   async lock(name: Bytes, options: LockOptions = {}): Promise<Lock> {
-    refuseUnfit("option", options, LOCK_NAMES.lock);
+    validateOptions("option", options, LOCK_NAMES.lock);
     return this.#locks.lock(ownCopy(name), ownCopy(options));
   }
 
   /** Takes the lock if it is free; otherwise returns undefined. */
   async tryLock(name: Bytes, options: LockOptions = {}): Promise<Lock | undefined> {
-    refuseUnfit("option", options, LOCK_NAMES.lock);
+    validateOptions("option", options, LOCK_NAMES.lock);
     return this.#locks.tryLock(ownCopy(name), ownCopy(options));
   }
 
   /** Takes the lock with a lease that the caller keeps alive. Undefined if it is still taken after `waitMs`. */
   async claimLock(name: Bytes, leaseId: number, options: ClaimOptions = {}): Promise<Claim | undefined> {
-    refuseUnfit("option", options, LOCK_NAMES.claim);
+    validateOptions("option", options, LOCK_NAMES.claim);
     return this.#locks.claim(name, leaseId, options);
   }
 
   /** Returns the holder of a lock or the leader of an election, and the number of waiters. */
   async lockHolder(name: Bytes, options: ReadOptions = {}): Promise<LockReply> {
-    refuseUnfit("option", options, LOCK_NAMES.holder);
+    validateOptions("option", options, LOCK_NAMES.holder);
     return this.#locks.holder(name, options);
   }
 
   /** Joins an election and waits until this client is elected. Observers see `value`. */
   async campaign(name: Bytes, value: Bytes, options: CampaignOptions = {}): Promise<Leadership> {
-    refuseUnfit("option", options, LOCK_NAMES.campaign);
+    validateOptions("option", options, LOCK_NAMES.campaign);
     const lock = await this.#locks.lock(ownCopy(name), ownCopy({ ...options, value }));
     return new Leadership(lock, (next, how) => this.put(lock.key, next, how));
   }
 
   /** Yields the current leader or lock holder, then every change; undefined while the lock is free. */
   observe(name: Bytes, options: ObserveOptions = {}): AsyncGenerator<Holder | undefined> {
-    refuseUnfit("option", options, LOCK_NAMES.observe);
+    validateOptions("option", options, LOCK_NAMES.observe);
     return observeHolder(lockName(name), ownCopy(options), this.#lockRequests);
   }
 

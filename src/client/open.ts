@@ -6,7 +6,7 @@ import { environmentVariable, openSystem } from "../system/io/open-system.ts";
 import { keysOf, parseToken, type Token } from "../system/io/principal-token.ts";
 import { warnOfCallbacks } from "../system/io/warn-caller.ts";
 import { withAccess } from "./arguments/access.ts";
-import { misuse, refuseUnfit } from "./arguments/misuse.ts";
+import { misuse, validateOptions } from "./arguments/misuse.ts";
 import { CLIENT_NAMES } from "./arguments/option-names.ts";
 import { Client } from "./client.ts";
 import { HeldLease } from "./locks/held-lease.ts";
@@ -58,7 +58,7 @@ for (const { prototype } of [
  * or the runtime's cipher fails its self-test.
  */
 export async function openClient(given: OpenOptions = {}): Promise<Client> {
-  refuseUnfit("option", given, CLIENT_NAMES);
+  validateOptions("option", given, CLIENT_NAMES);
   const options = withAccess(given, environmentVariable);
   // Checked before the socket opens: a leaked socket would keep the process alive.
   const credentials = credentialsOf(tokenOf(options));

@@ -18,7 +18,7 @@ import { keyText, shownKey, textBytes } from "../core/kv/key-text.ts";
 import { SIDE_PAGE, type SidePage } from "../core/kv/side-log.ts";
 import { LOAD_REPORT } from "../core/wire/clients/report-codec.ts";
 import { bytesOf } from "./arguments/key-bytes.ts";
-import { misuse, type Names, refuseUnfit } from "./arguments/misuse.ts";
+import { misuse, type Names, validateOptions } from "./arguments/misuse.ts";
 import { REQUEST_NAMES } from "./arguments/option-names.ts";
 import type { Caller } from "./calls/caller.ts";
 import type { AskOptions, ReplyTo } from "./calls/exchange.ts";
@@ -106,7 +106,7 @@ const LOAD: Names<LoadOptions> = { ...REQUEST_NAMES, by: true, depth: "count", s
 const MEMBER_MS = 1_500;
 
 export async function auditPage(caller: Caller, options: AuditOptions): Promise<AuditPage> {
-  refuseUnfit("option", options, AUDIT);
+  validateOptions("option", options, AUDIT);
   const { since, until, who, what, prefix, before, limit = 100 } = options;
   if (who !== undefined && typeof who !== "string") throw misuse("who must be the id of a principal");
   const question = {
@@ -146,7 +146,7 @@ function rangeText({ start, end }: KeyInterval): string {
 
 /** Any node forwards a query to the target member, so this works even if the client can reach only one node. */
 export async function clusterLoad(caller: Caller, options: LoadOptions): Promise<ClusterLoad> {
-  refuseUnfit("option", options, LOAD);
+  validateOptions("option", options, LOAD);
   const { depth = 1, limit = 20 } = options;
   const by = chosen(options.by, LOAD_GROUPINGS, "by");
   const sort = chosen(options.sort ?? "requests", LOAD_ORDERS, "sort");

@@ -10,7 +10,7 @@ import { GROUP_SIZE, spreadPlan } from "../core/kv/shards/plans.ts";
 import type { ShardView } from "../core/wire/clients/shard-codec.ts";
 import { Deadline } from "./arguments/deadline.ts";
 import { bytesOf } from "./arguments/key-bytes.ts";
-import { misuse, refuseUnfit, wholeNumber } from "./arguments/misuse.ts";
+import { misuse, validateOptions, wholeNumber } from "./arguments/misuse.ts";
 import { REQUEST_NAMES } from "./arguments/option-names.ts";
 import type { Caller } from "./calls/caller.ts";
 import { Directory } from "./calls/directory.ts";
@@ -36,7 +36,7 @@ export class Shards {
 
   /** Returns the current shard map and the cluster's nodes. */
   async view(options: RequestOptions = {}): Promise<ShardView> {
-    refuseUnfit("option", options, REQUEST_NAMES);
+    validateOptions("option", options, REQUEST_NAMES);
     this.#directory.learnMap(
       (await this.#caller.ask(LEADER, { kind: "map", known: 0 }, options)).body.content,
     );
@@ -45,7 +45,7 @@ export class Shards {
 
   /** Updates the shard map and returns the result. The cluster then moves the shards in the background. */
   async change(plan: MapPlan, options: RequestOptions = {}): Promise<ShardMap> {
-    refuseUnfit("option", options, REQUEST_NAMES);
+    validateOptions("option", options, REQUEST_NAMES);
     const { timeoutMs = this.#caller.timeoutMs } = options;
     const deadline = new Deadline({ ...options, timeoutMs }, this.#caller);
     try {

@@ -2,7 +2,7 @@ import { hasCode, KvdError } from "../core/base/errors.ts";
 import { pause } from "../core/calls/pause.ts";
 import { Deadline } from "./arguments/deadline.ts";
 import { hasRoundedInteger, lossOf } from "./arguments/lossy-json.ts";
-import { misuse, type Names, refuseUnfit } from "./arguments/misuse.ts";
+import { misuse, type Names, validateOptions } from "./arguments/misuse.ts";
 import { backOffMs } from "./calls/call.ts";
 import type { ClientSystem } from "./calls/links.ts";
 import type { GetOptions, PutOptions, UpdateOptions } from "./options.ts";
@@ -40,7 +40,7 @@ export async function updateJson<Value>(
   update: Update<Value>,
   options: UpdateOptions,
 ): Promise<Value> {
-  refuseUnfit("option", options, NAMES);
+  validateOptions("option", options, NAMES);
   if (typeof update !== "function") throw misuse("updateJson takes a function that returns the new value");
   const deadline = new Deadline(options, seams);
   const expired = new Promise<void>((resolve) => deadline.signal.addEventListener("abort", () => resolve()));

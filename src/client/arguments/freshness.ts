@@ -4,7 +4,7 @@ import type { Consistency } from "../../core/wire/request-messages.ts";
 import { LINEARIZABLE } from "../../core/wire/request-messages.ts";
 import type { ReadOptions } from "../options.ts";
 import type { Answered, FreshAnswer } from "../replies.ts";
-import { misuse, type Rule, refuseUnfit, wholeNumber } from "./misuse.ts";
+import { misuse, type Rule, validateOptions, wholeNumber } from "./misuse.ts";
 import { READ_NAMES } from "./option-names.ts";
 
 /** Throws `bad_request` for invalid options. A sequential read gets its token when it is sent. */
@@ -12,7 +12,7 @@ export function consistencyOf(
   options: ReadOptions,
   names: Readonly<Record<string, Rule>> = READ_NAMES.get,
 ): Consistency {
-  refuseUnfit("option", options, names);
+  validateOptions("option", options, names);
   const { consistency: level = "linearizable", maxStalenessMs, minRevision = 0 } = options;
   if (maxStalenessMs !== undefined && level !== "stale")
     throw misuse(`maxStalenessMs requires consistency stale, not ${level}`);

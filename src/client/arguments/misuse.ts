@@ -19,7 +19,7 @@ const MS_MAX = 2 ** 31 - 1;
  * Throws `bad_request` for unknown names and invalid values. Ignoring a misspelled option could silently drop a
  * condition or a TTL. `undefined` counts as absent.
  */
-export function refuseUnfit(what: string, given: unknown, names: Readonly<Record<string, Rule>>): void {
+export function validateOptions(what: string, given: unknown, names: Readonly<Record<string, Rule>>): void {
   const values = objectOf(given, what === "option" ? "options" : what.replace("part of ", ""));
   for (const name in values) {
     if (!Object.hasOwn(names, name)) throw misuse(unknownText(what, name, names));

@@ -2,7 +2,7 @@ import type { Change, Condition, Lifetime } from "../../core/kv/arguments/operat
 import type { Operation, OperationOf } from "../../core/kv/command.ts";
 import type { Bytes, LifetimeOptions, ModifyOptions, PutOptions, WriteOptions } from "../options.ts";
 import { bytesOf } from "./key-bytes.ts";
-import { misuse, objectOf, refuseUnfit, shown, wholeNumber } from "./misuse.ts";
+import { misuse, objectOf, shown, validateOptions, wholeNumber } from "./misuse.ts";
 import { LIFETIME_NAMES } from "./option-names.ts";
 
 /**
@@ -68,7 +68,7 @@ export function modifyOperation(
 }
 
 function onlyLifetime(lifetime: LifetimeOptions): { readonly lifetime?: Lifetime } {
-  refuseUnfit("part of a lifetime", lifetime, LIFETIME_NAMES);
+  validateOptions("part of a lifetime", lifetime, LIFETIME_NAMES);
   return lifetimeOf(lifetime);
 }
 
@@ -106,7 +106,7 @@ const WITH_ARGUMENT = { op: true, argument: true } as const;
 export function changeOf(modification: Modification): Change {
   objectOf(modification, "a modification");
   const names = modification.op === "cas" ? CAS : WITH_ARGUMENT;
-  refuseUnfit("part of a modification", modification, names);
+  validateOptions("part of a modification", modification, names);
   switch (modification.op) {
     case "incr":
       return { kind: "incr", argument: decimalOf(modification.argument ?? 1n) };

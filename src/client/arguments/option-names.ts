@@ -35,7 +35,7 @@ import type {
   UsageOptions,
   WriteOptions,
 } from "../options.ts";
-import { isBytes, misuse, type Names, objectOf, type Rule, refuseUnfit, wholeNumber } from "./misuse.ts";
+import { isBytes, misuse, type Names, objectOf, type Rule, validateOptions, wholeNumber } from "./misuse.ts";
 
 /** Options that every request takes. */
 export const REQUEST_NAMES: Names<RequestOptions> = {
@@ -189,9 +189,9 @@ export const CHANGE_NAMES: { readonly [Kind in Operation["kind"]]?: Readonly<Rec
   "principal-rotate": ROTATE,
 };
 
-export function refuseUnfitChangeOptions(options: ChangeOptions, kind: Operation["kind"]): void {
+export function validateOptionsChangeOptions(options: ChangeOptions, kind: Operation["kind"]): void {
   const common = "fence" in declarationOf({ kind }).options ? FENCED : CHANGE;
-  refuseUnfit("option", options, CHANGE_NAMES[kind] ?? common);
+  validateOptions("option", options, CHANGE_NAMES[kind] ?? common);
   const { requestId, identity } = options;
   if (requestId !== undefined && identity !== undefined)
     throw misuse("requestId and identity are mutually exclusive");
@@ -201,7 +201,7 @@ export function refuseUnfitChangeOptions(options: ChangeOptions, kind: Operation
   }
   if (identity !== undefined) {
     refuseNameless(identity, "identity");
-    refuseUnfit("part of an identity", identity, IDENTITY);
+    validateOptions("part of an identity", identity, IDENTITY);
   }
 }
 

@@ -1,7 +1,7 @@
 import { assert } from "../../core/base/assert.ts";
 import type { Bytes, FencedOptions, ModifyOptions } from "../options.ts";
 import type { ModifyReply, TxnReply } from "../replies.ts";
-import { refuseUnfit } from "./misuse.ts";
+import { validateOptions } from "./misuse.ts";
 import type { Modification } from "./operations.ts";
 import { MODIFY_NAMES } from "./option-names.ts";
 import type { TxnDo, TxnRequest } from "./txn.ts";
@@ -17,7 +17,7 @@ interface Timed {
 
 /** Wraps a modification in a transaction, the only operation that can also give a new key a TTL. */
 export function timedModify(key: Bytes, change: Modification, given: ModifyOptions): Timed {
-  refuseUnfit("option", given, MODIFY_NAMES);
+  validateOptions("option", given, MODIFY_NAMES);
   const { ttlMs, value = true, previous = false, ...options } = given;
   // The previous record shows whether anything changed.
   const asksBefore = previous || IDLE.includes(change.op);

@@ -16,7 +16,7 @@ import { type LeaseIds, wideIdOf } from "../../core/kv/lease-id.ts";
 import { NESTED_TOO_DEEPLY } from "../../core/kv/operations/txn/invalid-txn-reason.ts";
 import type { Bytes, IntervalOptions, LifetimeOptions } from "../options.ts";
 import { bytesOf, intervalOf } from "./key-bytes.ts";
-import { listOf, misuse, type Names, objectOf, refuseUnfit, shown, wholeNumber } from "./misuse.ts";
+import { listOf, misuse, type Names, objectOf, shown, validateOptions, wholeNumber } from "./misuse.ts";
 import { changeOf, lifetimeOf, type Modification, newTtlOf } from "./operations.ts";
 
 /**
@@ -119,7 +119,7 @@ export function txnOperation(request: TxnRequest): OperationOf<"txn"> {
 
 function choiceOf(request: TxnRequest, depth: number): Choice {
   if (depth > TXN_DEPTH_MAX) throw new KvdError(NESTED_TOO_DEEPLY);
-  refuseUnfit("part of a transaction", request, REQUEST);
+  validateOptions("part of a transaction", request, REQUEST);
   return {
     compares: listOf(request.if ?? [], "if").map(compareOf),
     steps: listOf(request.do ?? [], "do").map((step) => stepOf(step, depth)),
@@ -154,7 +154,7 @@ interface CompareParts extends Partial<LeaseIds> {
 }
 
 function compareOf(compare: CompareParts): Compare {
-  refuseUnfit("part of a compare", compare, COMPARE);
+  validateOptions("part of a compare", compare, COMPARE);
   oneOf(compare, TARGETS, "a compare");
   const { key, range } = compare;
   if (range === undefined) return { key: bytesOf(key), ...testOf(compare) };
@@ -206,7 +206,7 @@ interface StepParts extends LifetimeOptions {
 
 function stepOf(step: StepParts, depth: number): TxnStep {
   const word = oneOf(step, WORD, "an operation of a transaction");
-  refuseUnfit(`part of a ${word}`, step, STEPS[word]);
+  validateOptions(`part of a ${word}`, step, STEPS[word]);
   const { put, modify, get, deletePrefix, deleteRange, previous = false } = step;
   if (get !== undefined) return { kind: "get", key: bytesOf(get) };
   if (step.txn !== undefined) return { kind: "txn", ...choiceOf(step.txn, depth + 1) };
@@ -216,7 +216,7 @@ function stepOf(step: StepParts, depth: number): TxnStep {
     return { kind: "delete-range", start, end: prefixEnd(start) };
   }
   if (deleteRange !== undefined) {
-    refuseUnfit("part of a deleteRange", deleteRange, INTERVAL);
+    validateOptions("part of a deleteRange", deleteRange, INTERVAL);
     if (deleteRange.start === undefined && deleteRange.end === undefined)
       throw misuse("no range specified; pass a start or an end (deletePrefix '' matches every key)");
     return { kind: "delete-range", ...intervalOf(deleteRange) };
@@ -252,6 +252,6 @@ function rangeStep(range: IntervalOptions, step: StepParts): TxnStep {
 }
 
 function rangeOf(range: IntervalOptions): KeyInterval {
-  refuseUnfit("part of a range", range, RANGE);
+  validateOptions("part of a range", range, RANGE);
   return intervalOf(range);
 }

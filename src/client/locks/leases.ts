@@ -3,7 +3,7 @@ import { LEASES_PAGE_MAX } from "../../core/base/limits.ts";
 import type { Question } from "../../core/calls/question.ts";
 import { leaseOwner, mayRead, type Rights } from "../../core/kv/access/rights.ts";
 import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts";
-import { refuseUnfit, wholeNumber } from "../arguments/misuse.ts";
+import { validateOptions, wholeNumber } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import type { Caller } from "../calls/caller.ts";
 import type { ChangeOptions, LeasesOptions, ReadOptions } from "../options.ts";
@@ -70,7 +70,7 @@ export class Leases {
 
   /** One page of all leases. Forbidden for a principal that may read only some keys. */
   async page(options: LeasesOptions): Promise<LeasesPage> {
-    refuseUnfit("option", options, READ_NAMES.leases);
+    validateOptions("option", options, READ_NAMES.leases);
     const rights = this.#rights;
     if (rights && leaseOwner(rights, true) !== undefined) {
       const message = `principal ${rights.id} is restricted to specific keys and cannot list all leases`;

@@ -6,7 +6,7 @@ import type { Extent } from "../../core/kv/arguments/operation-parts.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { fenced } from "../arguments/fence.ts";
 import { intervalOf } from "../arguments/key-bytes.ts";
-import { misuse, refuseUnfit, shown, wholeNumber } from "../arguments/misuse.ts";
+import { misuse, shown, validateOptions, wholeNumber } from "../arguments/misuse.ts";
 import { DELETE_RANGE_NAMES } from "../arguments/option-names.ts";
 import type { Caller } from "../calls/caller.ts";
 import type { ChangeOptions, DeleteRangeOptions, RequestOptions } from "../options.ts";
@@ -30,7 +30,7 @@ export async function deleteRange(
   options: DeleteRangeOptions,
   source: DeleteSource,
 ): Promise<DeleteRangeReply> {
-  refuseUnfit("option", options, DELETE_RANGE_NAMES);
+  validateOptions("option", options, DELETE_RANGE_NAMES);
   const limit = limitOf(options);
   // An accidentally undefined option must not delete every key.
   if (options.prefix === undefined && options.start === undefined && options.end === undefined)

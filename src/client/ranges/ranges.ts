@@ -9,7 +9,7 @@ import type { RangeItem, Reply } from "../../core/wire/reply-messages.ts";
 import { Deadline } from "../arguments/deadline.ts";
 import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts";
 import { intervalOf } from "../arguments/key-bytes.ts";
-import { refuseUnfit, revisionOf } from "../arguments/misuse.ts";
+import { revisionOf, validateOptions } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import { atOf } from "../arguments/past.ts";
 import type { Caller } from "../calls/caller.ts";
@@ -82,7 +82,7 @@ export async function* rangePages(
   caller: Caller,
   options: RangeOptions,
 ): AsyncGenerator<RangePage, void, undefined> {
-  refuseUnfit("option", options, READ_NAMES.range);
+  validateOptions("option", options, READ_NAMES.range);
   const { start: first, end } = intervalOf(options);
   const { prefix: _, ...rest } = options;
   for (let start = first; ; ) {

@@ -1,7 +1,7 @@
 import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import { WATCH_WAIT_MS_MAX } from "../../core/base/limits.ts";
 import { LINEARIZABLE } from "../../core/wire/request-messages.ts";
-import { positiveRevision, refuseUnfit, wholeNumber } from "../arguments/misuse.ts";
+import { positiveRevision, validateOptions, wholeNumber } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import { atOf } from "../arguments/past.ts";
 import type { Caller } from "../calls/caller.ts";
@@ -14,7 +14,7 @@ const SHARDED = "the range overlaps a sharded prefix, whose changes are not tota
 
 /** Polls a watch once, for callers that track their own position. */
 export async function changesPage(caller: Caller, options: ChangesOptions): Promise<ChangesPage> {
-  refuseUnfit("option", options, READ_NAMES.changes);
+  validateOptions("option", options, READ_NAMES.changes);
   const interval = watchedInterval(options);
   const waitMs = Math.min(Math.ceil(options.waitMs ?? 0), WATCH_WAIT_MS_MAX);
   const { previous = false, timeoutMs = caller.timeoutMs } = options;

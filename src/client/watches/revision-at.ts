@@ -2,7 +2,7 @@ import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import type { Question } from "../../core/calls/question.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { locate } from "../../core/kv/shards/location.ts";
-import { refuseUnfit } from "../arguments/misuse.ts";
+import { validateOptions } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import { wallMsOf } from "../arguments/past.ts";
 import type { Caller } from "../calls/caller.ts";
@@ -23,7 +23,7 @@ export async function revisionAt(
   time: Date,
   options: RevisionAtOptions,
 ): Promise<RevisionAtReply> {
-  refuseUnfit("option", options, READ_NAMES.revisionAt);
+  validateOptions("option", options, READ_NAMES.revisionAt);
   const isNamed = [options.key, options.prefix, options.start, options.end].some((one) => one !== undefined);
   const interval = watchedInterval(isNamed ? options : { key: LOWEST_KEY });
   const atMs = wallMsOf(time, "time");

@@ -4,8 +4,8 @@ import type { HttpConfig } from "../../node/settings/http-config.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
 import { type Authenticate, acceptAnonymous } from "../http-api/access/access.ts";
 import { Authenticator, CONFIRM_MS, tokenOverPlain } from "../http-api/access/authenticator.ts";
-import { Gateway, urlOf } from "../http-api/gateway.ts";
 import { HttpError } from "../http-api/http/http-error.ts";
+import { HttpServer, urlOf } from "../http-api/http-server.ts";
 import { ConsoleService } from "./console/console-service.ts";
 import { bindFailure, type GatewayContext, type Port } from "./port.ts";
 import { processMetrics } from "./process-metrics.ts";
@@ -25,7 +25,7 @@ export async function openHttp(
     { ...setup, client, members: () => context.node.view?.members ?? [], sample: () => ask("status") },
     context.timers,
   );
-  const gateway = new Gateway(
+  const gateway = new HttpServer(
     {
       version: VERSION,
       node,

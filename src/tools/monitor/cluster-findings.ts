@@ -4,7 +4,7 @@ import { showDuration } from "../../system/text/duration.ts";
 import { backupFindings } from "./backup-findings.ts";
 import { certificateFindings } from "./certificate-findings.ts";
 import type { Answered, Finding } from "./findings.ts";
-import { areAllEmpty, releasesText, upgradeOf, wayBackText } from "./upgrade.ts";
+import { areAllEmpty, downgradeText, releasesText, upgradeOf } from "./upgrade.ts";
 
 /** The tolerated clock skew, beyond the measurement error. */
 const CLOCK_MS_MAX = 500;
@@ -29,13 +29,13 @@ function unfinishedUpgrade(answered: readonly Answered[]): readonly Finding[] {
   if (areAllEmpty(answered)) return [];
   const upgrade = upgradeOf(answered);
   // Mixed releases are reported separately.
-  if (upgrade.wayBack.kind !== "open" || upgrade.releases.size > 1) return [];
+  if (upgrade.downgrade.kind !== "open" || upgrade.releases.size > 1) return [];
   return [
     {
       severity: "advice",
       subject: "cluster",
       evidence: `the upgrade is not finished: ${releasesText(upgrade)}, but the cluster version has not been raised`,
-      consequence: wayBackText(upgrade),
+      consequence: downgradeText(upgrade),
       remedy: `once you have validated ${upgrade.newest}: kvadm upgrade finish`,
     },
   ];

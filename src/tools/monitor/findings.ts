@@ -7,7 +7,7 @@ import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { alarmFix } from "./alarm-fixes.ts";
 import { copyText } from "./copy-text.ts";
 import { alarmsOf, hasMajority, isRunning, linkOf, type PolledMember } from "./poll.ts";
-import { refusedMembers, upgradeOf, wayBackText } from "./upgrade.ts";
+import { downgradeText, refusedMembers, upgradeOf } from "./upgrade.ts";
 
 /**
  * `critical`: data or service is at risk now. `warning`: the next fault may do more harm than it should. `advice`:
@@ -436,7 +436,7 @@ function mixedVersions(answered: readonly Answered[]): readonly Finding[] {
       severity: "warning",
       subject: "cluster",
       evidence: `members run versions ${versions.join(" and ")}`,
-      consequence: `this is fine during an upgrade, but should not be permanent; ${wayBackText(upgrade)}`,
+      consequence: `this is fine during an upgrade, but should not be permanent; ${downgradeText(upgrade)}`,
       remedy: "upgrade the others, one at a time; kvadm upgrade status lists them",
     },
   ];

@@ -31,13 +31,13 @@ export interface Upgrade {
   readonly clusterVersion: ClusterVersion | undefined;
   /** The newest release running on any member. */
   readonly newest: string;
-  readonly wayBack: Downgrade;
+  readonly downgrade: Downgrade;
 }
 
 /** A lagging member may not know that the upgrade has finished, so use the highest cluster version. */
 export function upgradeOf(members: readonly PolledMember[]): Upgrade {
   const answers = members.flatMap(({ name, status }) => (status === undefined ? [] : [{ ...status, name }]));
-  const versions = [...new Set(answers.map(({ version }) => version))].sort(compareNames);
+  const versions = [...new Set(answers.map(({ version }) => version))].sort(compareReleases);
   const namesAt = (release: string): readonly string[] =>
     answers.filter(({ version }) => version === release).map(({ name }) => name);
   const told = answers.flatMap(({ clusterVersion }) => clusterVersion ?? []);
@@ -45,19 +45,19 @@ export function upgradeOf(members: readonly PolledMember[]): Upgrade {
   const oldest = releaseOf(told.reduce(laterVersion, CLUSTER_AUTOMATIC_MAX));
   const newest = versions.at(-1) ?? oldest;
   const isPending = answers.some(({ measures }) => hasMetric(measures, "finish_pending"));
-  const wayBack = wayBackOf(oldest, newest, isPending);
+  const downgrade = downgradeOf(oldest, newest, isPending);
   return {
     releases: new Map(versions.map((version) => [version, namesAt(version)])),
     silent: members.filter(({ status }) => status === undefined).map(({ name }) => name),
-    clusterVersion: wayBack.kind === "unknown" || told.length === 0 ? undefined : told.reduce(laterVersion),
+    clusterVersion: downgrade.kind === "unknown" || told.length === 0 ? undefined : told.reduce(laterVersion),
     newest,
-    wayBack,
+    downgrade,
   };
 }
 
 /** Whether the operator still has a step to take. */
-export function isUnderway({ wayBack, releases }: Upgrade): boolean {
-  return wayBack.kind === "compatible" ? releases.size > 1 : wayBack.kind !== "none";
+export function isUnderway({ downgrade, releases }: Upgrade): boolean {
+  return downgrade.kind === "compatible" ? releases.size > 1 : downgrade.kind !== "none";
 }
 
 /** Whether only new, empty members responded. They do not know the cluster version yet, and report the earliest. */
@@ -65,12 +65,18 @@ export function areAllEmpty(members: readonly PolledMember[]): boolean {
   return members.every(({ status }) => status === undefined || status.applied === 0);
 }
 
-function wayBackOf(oldest: string, newest: string, isFinishPending: boolean): Downgrade {
+function downgradeOf(oldest: string, newest: string, isFinishPending: boolean): Downgrade {
   if (hasLaterRules(newest, VERSION)) return { kind: "unknown" };
   if (!hasLaterRules(newest, oldest)) return { kind: "none" };
   const supported = CLUSTER_VERSIONS.map(releaseOf).findLast((release) => !hasLaterRules(release, newest));
   if (oldest === supported) return { kind: "compatible", release: oldest };
   return isFinishPending ? { kind: "closing" } : { kind: "open", release: oldest };
+}
+
+/** A pre-release such as 1.0.0-rc.1 comes before its release. */
+function compareReleases(left: string, right: string): number {
+  const sortable = (release: string): string => (release.includes("-") ? release : `${release}-z`);
+  return compareNames(sortable(left), sortable(right));
 }
 
 /** Patch releases share the same cluster version. */
@@ -102,12 +108,12 @@ function testedDowngrade(newest: string, oldest: string): string {
   return minor === 0 ? oldest : `${major}.${minor - 1}.0`;
 }
 
-export function wayBackText({ wayBack, newest }: Upgrade): string {
-  switch (wayBack.kind) {
+export function downgradeText({ downgrade, newest }: Upgrade): string {
+  switch (downgrade.kind) {
     case "open":
-      return `any node can be downgraded to ${testedDowngrade(newest, wayBack.release)} until you run kvadm upgrade finish`;
+      return `any node can be downgraded to ${testedDowngrade(newest, downgrade.release)} until you run kvadm upgrade finish`;
     case "compatible":
-      return `any node can be downgraded to ${testedDowngrade(newest, wayBack.release)}, which has the same data format`;
+      return `any node can be downgraded to ${testedDowngrade(newest, downgrade.release)}, which has the same data format`;
     case "none":
       return `a node that runs ${newest} cannot be downgraded to an earlier release`;
     case "closing":
@@ -115,17 +121,17 @@ export function wayBackText({ wayBack, newest }: Upgrade): string {
     case "unknown":
       return `only the kvadm of ${newest} can determine whether a node can be downgraded`;
     default:
-      return unreachable(wayBack);
+      return unreachable(downgrade);
   }
 }
 
 export function jsonUpgrade(upgrade: Upgrade): Readonly<Record<string, unknown>> {
-  const { releases, silent, clusterVersion, wayBack } = upgrade;
+  const { releases, silent, clusterVersion, downgrade } = upgrade;
   return {
     releases: Object.fromEntries(releases),
     silent,
     cluster_version: clusterVersion === undefined ? null : releaseOf(clusterVersion),
     // The oldest release with the same data format, which may be more than one release back.
-    can_go_back_to: "release" in wayBack ? wayBack.release : null,
+    can_go_back_to: "release" in downgrade ? downgrade.release : null,
   };
 }

@@ -130,7 +130,7 @@ export async function upgradeFrom(from: string, dir: string, rate: number): Prom
   );
   const nodes = await TwoReleases.up(from, dir);
   const { cluster, oldVersion } = nodes;
-  const hasWayBack = oldVersion >= CLUSTER_AUTOMATIC_MAX;
+  const canDowngrade = oldVersion >= CLUSTER_AUTOMATIC_MAX;
   const token = oldTokens.newToken("app");
   const key = oldTokens.formatToken(token);
   const timing = { timeoutMs: TIMEOUT_MS, repeatableMs: REPEATABLE_MS };
@@ -158,7 +158,7 @@ export async function upgradeFrom(from: string, dir: string, rate: number): Prom
     const running = Promise.all(
       counters.map((one) => one.run((1_000 * counters.length) / rate, stop.signal)),
     );
-    const writing = hasWayBack ? writeEveryKind(admin, faults, stop.signal) : [];
+    const writing = canDowngrade ? writeEveryKind(admin, faults, stop.signal) : [];
     const stage: Stage = async (what, step) => {
       await step();
       await sleep(STAGE_MS);
@@ -168,7 +168,7 @@ export async function upgradeFrom(from: string, dir: string, rate: number): Prom
       console.log(`${what}: ${total} increments so far, each repeated under its id; ${faults.length} faults`);
     };
     await stage("before the upgrade", async () => undefined);
-    if (hasWayBack) await upAndDown(nodes, stage);
+    if (canDowngrade) await upAndDown(nodes, stage);
     for (const name of NAMES) {
       await stage(`${name} upgraded`, () => nodes.restart(name, "new"));
       if (name === NAMES[0]) await stage("shards moved between versions", () => spread(3));

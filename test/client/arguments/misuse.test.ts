@@ -1,16 +1,16 @@
 import t from "tap";
-import { positiveRevision, refuseUnfit, wholeNumber } from "../../../src/client/arguments/misuse.ts";
+import { positiveRevision, validateOptions, wholeNumber } from "../../../src/client/arguments/misuse.ts";
 import type { Caller } from "../../../src/client/calls/caller.ts";
 import { auditPage, clusterLoad } from "../../../src/client/reports.ts";
 
 t.test("an unknown name is refused with a suggestion", async (t) => {
-  t.throws(() => refuseUnfit("option", { toString: true }, {}), /^unknown option toString$/);
+  t.throws(() => validateOptions("option", { toString: true }, {}), /^unknown option toString$/);
   t.throws(
-    () => refuseUnfit("part", { frist: 1 }, { first: true }),
+    () => validateOptions("part", { frist: 1 }, { first: true }),
     /unknown part frist; did you mean first\?/,
   );
-  t.doesNotThrow(() => refuseUnfit("option", { first: undefined }, { first: true }));
-  t.doesNotThrow(() => refuseUnfit("option", {}, {}));
+  t.doesNotThrow(() => validateOptions("option", { first: undefined }, { first: true }));
+  t.doesNotThrow(() => validateOptions("option", {}, {}));
 });
 
 t.test("a number that is not an integer is refused before it is sent", async (t) => {

@@ -2,7 +2,7 @@ import type { Test } from "tap";
 import { Intake } from "../../../src/core/admission/intake.ts";
 import type { Authenticate } from "../../../src/gateway/http-api/access/access.ts";
 import { acceptAnonymous } from "../../../src/gateway/http-api/access/access.ts";
-import { Gateway } from "../../../src/gateway/http-api/gateway.ts";
+import { HttpServer } from "../../../src/gateway/http-api/http-server.ts";
 import type { FakeNode, World } from "../../framework/simulation/fake-nodes.ts";
 import { threeNodes } from "../../framework/simulation/fake-nodes.ts";
 import { undocumentedStatus } from "./documented-status.ts";
@@ -28,7 +28,7 @@ export interface Simulated {
   readonly ask: Ask;
   readonly world: World;
   readonly nodes: readonly FakeNode[];
-  readonly gateway: Gateway;
+  readonly gateway: HttpServer;
   /** The gateway's internal errors. Any of them fails the test. */
   readonly faults: readonly unknown[];
 }
@@ -40,7 +40,7 @@ export function simulatedGateway(t: Test, authenticate: Authenticate = acceptAno
   const address = second?.address ?? { host: "127.0.0.1", port: 1 };
   const client = world.client({ endpoints: [address] });
   const faults: unknown[] = [];
-  const gateway = new Gateway(
+  const gateway = new HttpServer(
     {
       version: "0.0.0",
       node: "n2",

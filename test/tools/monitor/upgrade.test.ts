@@ -8,12 +8,12 @@ import {
 } from "../../../src/core/base/cluster-version.ts";
 import type { PolledMember } from "../../../src/tools/monitor/poll.ts";
 import {
+  downgradeText,
   isUnderway,
   jsonUpgrade,
   refusedMembers,
   releasesText,
   upgradeOf,
-  wayBackText,
 } from "../../../src/tools/monitor/upgrade.ts";
 
 /** A member without a release does not answer. */
@@ -26,27 +26,27 @@ function upgrade(clusterVersion: ClusterVersion, ...releases: (string | undefine
 }
 
 t.test("a node can go back while a member is ahead of the cluster's rules", async (t) => {
-  t.strictSame(upgrade(CLUSTER_0_5, "0.5.0", "0.5.0").wayBack, { kind: "none" });
-  t.strictSame(upgrade(CLUSTER_0_5, "0.5.0", "0.6.0").wayBack, { kind: "open", release: "0.5.0" });
-  t.strictSame(upgrade(CLUSTER_0_5, "0.6.0", "0.6.0").wayBack, { kind: "open", release: "0.5.0" });
-  t.strictSame(upgrade(CLUSTER_0_6, "0.6.0", "0.6.12").wayBack, { kind: "none" });
+  t.strictSame(upgrade(CLUSTER_0_5, "0.5.0", "0.5.0").downgrade, { kind: "none" });
+  t.strictSame(upgrade(CLUSTER_0_5, "0.5.0", "0.6.0").downgrade, { kind: "open", release: "0.5.0" });
+  t.strictSame(upgrade(CLUSTER_0_5, "0.6.0", "0.6.0").downgrade, { kind: "open", release: "0.5.0" });
+  t.strictSame(upgrade(CLUSTER_0_6, "0.6.0", "0.6.12").downgrade, { kind: "none" });
 });
 
 t.test(
   "an upgraded node of an older cluster can go back only to the release that reads its directory",
   async (t) => {
-    t.strictSame(upgrade(CLUSTER_0_4, "0.4.0", "0.6.0").wayBack, { kind: "open", release: "0.5.0" });
+    t.strictSame(upgrade(CLUSTER_0_4, "0.4.0", "0.6.0").downgrade, { kind: "open", release: "0.5.0" });
   },
 );
 
 t.test("the way back reaches to the oldest release that has the cluster's rules", async (t) => {
-  t.strictSame(upgrade(CLUSTER_0_6, "0.7.0", "0.8.0").wayBack, { kind: "open", release: "0.6.0" });
-  t.strictSame(upgrade(CLUSTER_0_5, "0.7.0", "0.7.0").wayBack, { kind: "open", release: "0.5.0" });
+  t.strictSame(upgrade(CLUSTER_0_6, "0.7.0", "0.8.0").downgrade, { kind: "open", release: "0.6.0" });
+  t.strictSame(upgrade(CLUSTER_0_5, "0.7.0", "0.7.0").downgrade, { kind: "open", release: "0.5.0" });
 });
 
 t.test("an upgrade that keeps the cluster version is complete once every member runs it", async (t) => {
   const complete = upgrade(CLUSTER_0_9, "0.10.0", "0.10.0");
-  t.strictSame(complete.wayBack, { kind: "compatible", release: "0.9.0" });
+  t.strictSame(complete.downgrade, { kind: "compatible", release: "0.9.0" });
   t.notOk(isUnderway(complete));
   t.ok(isUnderway(upgrade(CLUSTER_0_9, "0.9.0", "0.10.0")));
   t.ok(isUnderway(upgrade(CLUSTER_0_6, "0.10.0", "0.10.0")));
@@ -55,8 +55,8 @@ t.test("an upgrade that keeps the cluster version is complete once every member 
 
 t.test("nothing is promised of a release that this one does not know", async (t) => {
   const seen = upgrade(CLUSTER_0_6, "0.100.0", undefined, "0.6.0", "0.100.0");
-  t.strictSame(seen.wayBack, { kind: "unknown" });
-  t.equal(wayBackText(seen), "only the kvadm of 0.100.0 can determine whether a node can be downgraded");
+  t.strictSame(seen.downgrade, { kind: "unknown" });
+  t.equal(downgradeText(seen), "only the kvadm of 0.100.0 can determine whether a node can be downgraded");
   t.equal(releasesText(seen), "0.6.0 runs on n3; 0.100.0 runs on n1, n4");
   t.strictSame(seen.silent, ["n2"]);
 });
@@ -67,7 +67,12 @@ t.test("a member that went back after the finish is named", async (t) => {
 });
 
 t.test("only a downgrade by one release is offered", async (t) => {
-  t.match(wayBackText(upgrade(CLUSTER_0_9, "0.11.0", "0.12.1")), "downgraded to 0.11.0 until");
-  t.match(wayBackText(upgrade(CLUSTER_0_9, "0.11.0")), "downgraded to 0.10.0, which");
+  t.match(downgradeText(upgrade(CLUSTER_0_9, "0.11.0", "0.12.1")), "downgraded to 0.11.0 until");
+  t.match(downgradeText(upgrade(CLUSTER_0_9, "0.11.0")), "downgraded to 0.10.0, which");
   t.match(jsonUpgrade(upgrade(CLUSTER_0_9, "0.12.0")), { can_go_back_to: "0.9.0" });
+});
+
+t.test("a pre-release is older than its release", async (t) => {
+  const { releases } = upgrade(CLUSTER_0_9, "1.0.0", "1.0.0-rc.10", "1.0.0-rc.2", "0.12.0");
+  t.strictSame([...releases.keys()], ["0.12.0", "1.0.0-rc.2", "1.0.0-rc.10", "1.0.0"]);
 });

@@ -8,7 +8,7 @@ import t, { type Test } from "tap";
 import { Intake } from "../../../../src/core/admission/intake.ts";
 import type { Principal } from "../../../../src/gateway/http-api/access/access.ts";
 import { Authenticator } from "../../../../src/gateway/http-api/access/authenticator.ts";
-import { Gateway } from "../../../../src/gateway/http-api/gateway.ts";
+import { HttpServer } from "../../../../src/gateway/http-api/http-server.ts";
 import { Revocations } from "../../../../src/system/certificates/revocations.ts";
 import { SystemTimers } from "../../../../src/system/io/system-timers.ts";
 import { Issuer } from "../../../framework/certificates/issuer.ts";
@@ -43,7 +43,7 @@ async function serve(t: Test, ca: string, more = {}) {
   const accepted: Principal[] = [];
   const refused: string[] = [];
   const address = { host: "127.0.0.1", port: 0 };
-  const gateway = new Gateway(
+  const gateway = new HttpServer(
     {
       version: "0",
       node: "n1",

@@ -9,13 +9,13 @@ import { pause } from "../../../../system/io/system-timers.ts";
 import { titledText } from "../../../../system/text/table.ts";
 import { awaitMembers, type PolledMember, pollAgain, pollMembers } from "../../../../tools/monitor/poll.ts";
 import {
+  downgradeText,
   jsonUpgrade,
   membersBefore,
   refusedMembers,
   releasesText,
   type Upgrade,
   upgradeOf,
-  wayBackText,
 } from "../../../../tools/monitor/upgrade.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { print } from "../../../shared/program/output.ts";
@@ -72,17 +72,17 @@ export const upgradeCommand: Command = {
 
 function statusResult(members: readonly PolledMember[]): Result {
   const upgrade = upgradeOf(members);
-  const { silent, clusterVersion, wayBack } = upgrade;
+  const { silent, clusterVersion, downgrade } = upgrade;
   const rules = clusterVersion === undefined ? "unknown" : releaseOf(clusterVersion);
   const obstacle = obstacleOf(upgrade);
-  const isUnfinished = wayBack.kind === "open" || wayBack.kind === "closing";
+  const isUnfinished = downgrade.kind === "open" || downgrade.kind === "closing";
   const rows: [string, string][] = [
     [
       "releases",
       releasesText(upgrade) + (silent.length === 0 ? "" : `; no answer from ${silent.join(", ")}`),
     ],
     ["cluster", `version ${rules}`],
-    ["way back", wayBackText(upgrade)],
+    ["way back", downgradeText(upgrade)],
   ];
   if (isUnfinished || refusedMembers(upgrade).length > 0)
     rows.push(["next step", obstacle ?? "kvadm upgrade finish"]);
@@ -96,8 +96,8 @@ function statusResult(members: readonly PolledMember[]): Result {
 
 /** The action required before the upgrade can be finished. The leader also checks the members. */
 function obstacleOf(upgrade: Upgrade): string | undefined {
-  const { silent, newest, wayBack } = upgrade;
-  if (wayBack.kind === "unknown") return `use the kvadm of ${newest}, which a member runs`;
+  const { silent, newest, downgrade } = upgrade;
+  if (downgrade.kind === "unknown") return `use the kvadm of ${newest}, which a member runs`;
   const older = membersBefore(CLUSTER_LATEST, upgrade);
   if (older.length > 0) return `install ${VERSION} on ${older.join(", ")}`;
   if (silent.length > 0)

@@ -26,11 +26,11 @@ import {
 import { alarmLines, briefStatusTable, statusTable } from "../../../../tools/monitor/status-table.ts";
 import {
   areAllEmpty,
+  downgradeText,
   isUnderway,
   jsonUpgrade,
   releasesText,
   upgradeOf,
-  wayBackText,
 } from "../../../../tools/monitor/upgrade.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
@@ -123,7 +123,7 @@ function textOf(run: Run, seen: Seen, columns: number): string {
     ...members.flatMap(({ status }) => (status && defragmentText(status)) ?? []),
     ...(!isUnderway(upgrade) || areAllEmpty(members)
       ? []
-      : [`upgrade: ${releasesText(upgrade)}; ${wayBackText(upgrade)}`]),
+      : [`upgrade: ${releasesText(upgrade)}; ${downgradeText(upgrade)}`]),
     ...(move === undefined ? [] : [moveText(move)]),
     ...[...statusWarnings(answeredOf(members)), ...(groups === undefined ? [] : sizeWarnings(groups))].map(
       (text) => `warning: ${text}`,

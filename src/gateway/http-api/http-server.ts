@@ -74,7 +74,7 @@ export interface GatewayServices {
 }
 
 /** A node's HTTP API. All requests go through a cluster client. */
-export class Gateway {
+export class HttpServer {
   readonly #app: FastifyInstance;
   readonly #services: GatewayServices;
   readonly #identities: TlsIdentities | undefined;
