@@ -15,6 +15,7 @@ import type { BackupUse } from "../../../core/wire/backup-use.ts";
 import { NODE_TIMEOUT_MS, type PolledMember } from "../../monitor/poll.ts";
 import { formatBytes } from "../../monitor/status-table.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
+import type { ByteOutput } from "../format/encryption.ts";
 import type { BackupWriter } from "./backup-writer.ts";
 import { BLOCK_BYTES, OldGenerations, type SizedGeneration } from "./old-generations.ts";
 
@@ -218,4 +219,14 @@ export class DiskRoom {
       this.#nodes.map(({ address }) => client.operator.reportBackupUse(address, use, limits)),
     );
   }
+}
+
+/** Wraps `write` so that it first claims the space for each piece. */
+export function withinRoom(
+  { room, job }: { readonly room?: DiskRoom; readonly job: Job },
+  write: ByteOutput["write"],
+  completesCopy = false,
+): ByteOutput["write"] {
+  if (room === undefined) return write;
+  return (piece) => room.claim(piece.length, job.signal, completesCopy).then(() => write(piece));
 }

@@ -22,16 +22,11 @@ import { rememberDirectory } from "../../../../tools/backup/known-directories.ts
 import { GenerationTaken } from "../../../../tools/backup/remote/generation-upload.ts";
 import { Rclone, remoteName } from "../../../../tools/backup/remote/rclone.ts";
 import { looksRemote } from "../../../../tools/backup/remote/rclone-settings.ts";
+import type { BackupContext, BackupSettings } from "../../../../tools/backup/run/backup-context.ts";
 import { BackupWriter } from "../../../../tools/backup/run/backup-writer.ts";
 import { HistoryGap } from "../../../../tools/backup/run/change-feed.ts";
 import { confinedDisk } from "../../../../tools/backup/run/confined-disk.ts";
-import {
-  type BackupContext,
-  type BackupSettings,
-  type Cycle,
-  Cycles,
-  RecipientsNeeded,
-} from "../../../../tools/backup/run/cycles.ts";
+import { type Cycle, Cycles, RecipientsNeeded } from "../../../../tools/backup/run/cycles.ts";
 import { DiskRoom, NoRoom, type RoomGauge } from "../../../../tools/backup/run/disk-room.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";

@@ -7,7 +7,8 @@ import { GenerationTaken } from "../../../../tools/backup/remote/generation-uplo
 import type { Remote } from "../../../../tools/backup/remote/remote.ts";
 import { RemoteReport } from "../../../../tools/backup/remote/remote-report.ts";
 import { Uploader } from "../../../../tools/backup/remote/uploader.ts";
-import type { BackupContext, Cycles } from "../../../../tools/backup/run/cycles.ts";
+import type { BackupContext } from "../../../../tools/backup/run/backup-context.ts";
+import type { Cycles } from "../../../../tools/backup/run/cycles.ts";
 
 const RETRY_MS_MIN = 1_000;
 const RETRY_MS_MAX = 60_000;
