@@ -43,7 +43,7 @@ export const CREDENTIAL_MUTANTS: readonly Mutant[] = [
   {
     name: "etcd-outlives-rotation",
     breaks: "an etcd read is answered although its key was rotated while it waited",
-    ...detectedBy("gateway/etcd/server/listener"),
+    ...detectedBy("gateway/etcd/server/listener-grpc.long"),
     apply: () => override(OpenCall.prototype, "refuseRevoked", () => () => undefined),
   },
   {

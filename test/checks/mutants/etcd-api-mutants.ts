@@ -15,7 +15,7 @@ import { override, overrideGetter } from "../../framework/override.ts";
 import { type Mutant, testFile } from "./mutant.ts";
 
 const STREAM = { invariants: [], detectors: [testFile("gateway/etcd/services/watch/stream")] };
-const SERVER = { invariants: [], detectors: [testFile("gateway/etcd/server/listener")] };
+const SERVER = { invariants: [], detectors: [testFile("gateway/etcd/server/listener-grpc.long")] };
 const RIGHTS = { invariants: [49], detectors: [testFile("lab/rights-trial")] };
 const UPKEEP = { invariants: [], detectors: [testFile("node/runtime/requests/writes/etcd-upkeep")] };
 

@@ -14,7 +14,7 @@ export const TLS_MUTANTS: readonly Mutant[] = [
     name: "tls-renegotiated",
     breaks: "a client may renegotiate",
     invariants: [],
-    detectors: [testFile("gateway/etcd/server/listener")],
+    detectors: [testFile("gateway/etcd/server/listener-connections.long")],
     apply() {
       overrideGetter(Trust.prototype, "serverOptions", (options) => ({
         ...options,
