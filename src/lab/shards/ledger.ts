@@ -137,7 +137,9 @@ export class Ledger {
   #acceptLoss(scope: Scope, replica: LoneReplica): void {
     this.reference.acceptLoss(scope, replica);
     for (const [id, { operation, outcome }] of this.#executed) {
-      const isRange = operation.kind === "delete-shards";
+      const isRange =
+        operation.kind === "delete-shards" ||
+        (operation.kind === "clear-range" && operation.scope !== undefined);
       if (!isRange && !keysOfOperation(operation).some(({ start }) => isInScope(start, scope))) continue;
       this.#forgotten.set(id, outcome);
       this.#executed.delete(id);
