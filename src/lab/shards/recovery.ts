@@ -13,6 +13,8 @@ import type { ShardWorld } from "./world.ts";
 
 /** The timeout per stage. Placement and group deletion have deliberate delays, on clocks that may be slow. */
 const STAGE_MS_MAX = 90_000;
+/** A member whose leadership was reverted twice waits this long to regain it (`transfer-backoff.ts`). */
+const BACKOFF_MS_MAX = 600_000;
 const REPAIRS_MS_MAX = 3 * STAGE_MS_MAX;
 
 /** Returns the remaining problems, if any. */
@@ -45,7 +47,7 @@ export async function recoverShards(world: ShardWorld): Promise<void> {
   );
   for (const program of [...programs, ...world.gateways]) program.kill();
   // After a restart, a node keeps retired groups for a backup for up to ten minutes.
-  await (world.plan.hasBackup ? awaitIdle(cluster) : awaitOrder(cluster));
+  await (world.plan.hasBackup ? awaitIdle(cluster) : awaitOrder(cluster, BACKOFF_MS_MAX));
   for (const group of cluster.ledger.map.groups.filter(({ isRetired }) => !isRetired))
     checkSize(group, cluster.membership);
 }
@@ -78,9 +80,14 @@ export function awaitMoves(cluster: ShardedCluster): Promise<void> {
 }
 
 /** Waits for an idle cluster to finish its background work, and then checks every replica. */
-export async function awaitOrder(cluster: ShardedCluster): Promise<void> {
+export async function awaitOrder(cluster: ShardedCluster, backoffMs = 0): Promise<void> {
   await awaitRule(cluster, "retired groups are deleted", () => leftovers(cluster));
-  await awaitRule(cluster, "leaders are spread evenly", () => unevenLeaders(cluster));
+  await awaitRule(
+    cluster,
+    "leaders are spread evenly",
+    () => unevenLeaders(cluster),
+    STAGE_MS_MAX + backoffMs,
+  );
   await awaitIdle(cluster);
 }
 
