@@ -39,6 +39,7 @@ interface Position {
 export class HttpClient implements Api {
   readonly name = "http";
   readonly #caller: ApiCaller;
+  readonly #keys = new WeakMap<object, string>();
 
   constructor(caller: ApiCaller) {
     this.#caller = caller;
@@ -151,9 +152,10 @@ export class HttpClient implements Api {
     return { name, leaseId, key: body.key, token: body.fencing_token, revision: body.revision };
   }
 
-  release({ name, leaseId }: Acquired): Promise<unknown> {
+  release(acquired: Acquired): Promise<unknown> {
+    const { name, leaseId } = acquired;
     const route = `DELETE ${this.#caller.random.pick(QUEUES)}` as const;
-    return this.#write({ route, params: { "*": name }, query: { lease: leaseId } });
+    return this.#write({ route, params: { "*": name }, query: { lease: leaseId } }, acquired);
   }
 
   async *observe(name: string): AsyncGenerator<number> {
@@ -244,11 +246,13 @@ export class HttpClient implements Api {
     }
   }
 
-  /** Most writes have an `Idempotency-Key`, and are repeated while their outcome is unknown. */
-  async #write<Body>(request: HttpRequest): Promise<Response<Body>> {
+  /** Most writes have an `Idempotency-Key`, and are repeated while their outcome is unknown. One `purpose` keeps its key. */
+  async #write<Body>(request: HttpRequest, purpose: object = request): Promise<Response<Body>> {
     const { random, trace } = this.#caller;
-    if (!random.isLucky(KEYED_CHANCE)) return this.#send(request);
-    const keyed = { ...request, headers: { "idempotency-key": toHex(random.bytes(8)) } };
+    if (!this.#keys.has(purpose) && !random.isLucky(KEYED_CHANCE)) return this.#send(request);
+    const key = this.#keys.get(purpose) ?? toHex(random.bytes(8));
+    this.#keys.set(purpose, key);
+    const keyed = { ...request, headers: { "idempotency-key": key } };
     for (let attempt = 1; ; attempt++) {
       try {
         const response = await this.#send<Body>(keyed, true);
