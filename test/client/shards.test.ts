@@ -16,7 +16,7 @@ async function keysLeft(): Promise<string[]> {
   return (await cluster.ended(client.range())).items.map(({ key }) => keyText(key));
 }
 
-t.test("what needs one order of changes, or lacks the revision of a group, is refused", async (t) => {
+t.test("requests that need a total order or lack a group's revision are refused", async (t) => {
   await t.rejects(cluster.ended(client.changes({ prefix: "u/" })), {
     name: "KvdError",
     failure: { code: "cross_shard", message: /not totally ordered/ },
@@ -28,7 +28,7 @@ t.test("what needs one order of changes, or lacks the revision of a group, is re
   t.same(await keysLeft(), KEYS);
 });
 
-t.test("groups that refuse to clear a range get steps, which delete only that range", async (t) => {
+t.test("if groups refuse clear-range, a delete runs in steps and stays within its range", async (t) => {
   const { change } = Caller.prototype;
   t.capture(Caller.prototype, "change", async function (this: Caller, ...asked: Parameters<typeof change>) {
     if (asked[0]().kind === "clear-range")

@@ -61,7 +61,7 @@ const SINCE_0_8 = [
   "operation 26 field 1 backupName",
 ];
 
-t.test("every kind of command and row that 0.5.0 does not know waits for the finish", async (t) => {
+t.test("every command and row kind unknown to 0.5.0 requires a finished upgrade", async (t) => {
   t.strictSame(
     [...storedNames()].filter((name) => !RELEASED["0.5.0"].names.includes(name)).sort(),
     [...Object.keys(AFTER_FINISH), ...SINCE_0_8, ...HINTS].sort(),
@@ -73,7 +73,7 @@ t.test("every kind of command and row that 0.5.0 does not know waits for the fin
   }
 });
 
-t.test("what 0.6.0 does not know is a hint that it skips, or waits for the finish", async (t) => {
+t.test("anything unknown to 0.6.0 is a skippable hint or requires a finished upgrade", async (t) => {
   t.strictSame(
     [...storedNames()].filter((name) => !RELEASED["0.6.0"].names.includes(name)).sort(),
     [...SINCE_0_8, ...HINTS].sort(),
@@ -96,7 +96,7 @@ t.test("0.8.0 knows every kind of command and row", async (t) => {
 });
 
 for (const [release, stored] of Object.entries(RELEASED))
-  t.test(`under the rules of ${release}, a log gives the very rows that ${release} has stored`, async (t) => {
+  t.test(`under the rules of ${release}, a log yields exactly the rows that ${release} stored`, async (t) => {
     const digests = storedDigests(stored.batches);
     t.ok(digests.length >= 1000);
     t.equal(

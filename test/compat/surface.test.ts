@@ -59,7 +59,7 @@ async function* surface(): AsyncIterable<string> {
     }
 }
 
-t.test("every verb, option, route and name of the released versions is still there", async (t) => {
+t.test("every command, option, route and name of the released versions still exists", async (t) => {
   const gone = new Set(RELEASED);
   t.ok(gone.size > 2300);
   for await (const line of surface()) gone.delete(line);

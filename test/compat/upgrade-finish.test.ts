@@ -35,7 +35,7 @@ t.test("a cluster of 0.5.0 keeps its format until its upgrade is finished", { ti
     const canFinish = () =>
       until("every member answers", async () => (await json("upgrade status")).can_finish);
 
-    await t.test("all members run this release, and can go back", async (t) => {
+    await t.test("all members run this release, and can be downgraded", async (t) => {
       t.match(await admin(KVCLI, "put users/1/new value"), { status: 0 });
       await canFinish();
       const upgrade = {
@@ -53,13 +53,13 @@ t.test("a cluster of 0.5.0 keeps its format until its upgrade is finished", { ti
       t.strictSame(await formats(), [21, 21, 21]);
     });
 
-    await t.test("a cluster that is restored from it is a new one, and begins finished", async (t) => {
+    await t.test("a cluster restored from its snapshot is new, and starts fully upgraded", async (t) => {
       const restored = await files.restore("before.kvd", "127.40.0.4:7440");
       t.match(await restored(KVCLI, "put a b"), { status: 0 });
       t.equal((await restored(KVADM, "upgrade status -o value")).stdout, "0.12.0\n");
     });
 
-    await t.test("a member that is down may have gone back, so the upgrade cannot be finished", async (t) => {
+    await t.test("a member that is down blocks the finish, since it may have been downgraded", async (t) => {
       files.stop(["n3"]);
       t.match(await json(`inspect ${files.path("n3")}`), { format: 21, oldest_release: "0.5.0" });
       t.match(await admin(KVADM, "upgrade finish --yes"), { status: 8, stderr: /start or remove n3/ });
@@ -74,7 +74,7 @@ t.test("a cluster of 0.5.0 keeps its format until its upgrade is finished", { ti
       t.match(await admin(KVADM, "check"), { status: 0 });
     });
 
-    await t.test("the finish raises every directory and later snapshots, and is audited", async (t) => {
+    await t.test("finishing upgrades every directory and later snapshots, and is audited", async (t) => {
       t.match(await json("upgrade finish --yes"), { changed: true });
       t.strictSame(await formats(), [25, 25, 25]);
       t.match(readFileSync(files.path("n2.log"), "utf8"), /format_raised from=21 to=25/);
@@ -93,7 +93,7 @@ t.test("a cluster of 0.5.0 keeps its format until its upgrade is finished", { ti
   }),
 );
 
-t.test("a finish without a quorum leaves no promise of a way back", { timeout: 300_000 }, (t) =>
+t.test("after an attempt to finish without a quorum, no downgrade is promised", { timeout: 300_000 }, (t) =>
   withReleasedFiles("test/compat/format-21.tar.gz", async (files) => {
     const endpoints = await files.startMembers(NETWORK + 1);
     const keyFile = files.path("secrets/admin.key");

@@ -108,7 +108,7 @@ t.test(
   },
 );
 
-t.test("a lock for longer than Node's timers last is held, and let go", { timeout: 120_000 }, async (t) => {
+t.test("a lock with a TTL beyond Node's timer limit is held and freed", { timeout: 120_000 }, async (t) => {
   await withSharedCluster(async (cluster, client) => {
     const environment = environmentOf(cluster);
     const words = ["lock", "backup", "--ttl", "720h", "--", "sh", "-c", "sleep 1; echo done"];

@@ -23,7 +23,7 @@ Module._load = (name, ...rest) => _load(name === "koffi" ? "not-installed" : nam
 process.dlopen = () => process.exit(99);
 process.on("exit", () => console.error(bytes));`;
 
-t.test("the common verbs load little source, and no native module", async (t) => {
+t.test("common commands load little source, and no native module", async (t) => {
   const KVD_ENDPOINTS = (await sharedCluster(1)).endpoints().join(",");
   await withDirectory(async (directory) => {
     const spy = join(directory, "spy.cjs");

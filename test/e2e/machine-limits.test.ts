@@ -61,7 +61,7 @@ async function newNode(t: Test) {
   return { address, dir, etcdPort, httpPort, client, etcd, start, alarms };
 }
 
-t.test("a start below a limit names it, and leaves the directory as it was", { skip }, async (t) => {
+t.test("a start that hits a resource limit reports it, and leaves the files alone", { skip }, async (t) => {
   const { dir, client, etcd, start } = await newNode(t);
   const first = await start("-v 6000000");
   await client.put("a", "1");
@@ -82,7 +82,7 @@ t.test("a start below a limit names it, and leaves the directory as it was", { s
 });
 
 t.test(
-  "a port refuses the connections that it has no descriptors for, and the others go on",
+  "a port refuses new connections when descriptors run out, and existing ones keep working",
   { skip },
   async (t) => {
     const { etcdPort, httpPort, etcd, start, alarms } = await newNode(t);
@@ -103,7 +103,7 @@ t.test(
 );
 
 t.test(
-  "a node that runs out of descriptors serves on, and makes its snapshot later",
+  "a node that runs out of descriptors keeps serving, and takes its snapshot later",
   { skip: skip || (!isInstalled("prlimit") && "needs prlimit") },
   async (t) => {
     const { address, dir, httpPort, client, start, alarms } = await newNode(t);
@@ -133,7 +133,7 @@ t.test(
   },
 );
 
-t.test("a limit of memory that can end the node is named at its start", { skip }, async (t) => {
+t.test("a memory limit that can kill the node is reported at startup", { skip }, async (t) => {
   const { start } = await newNode(t);
   const status = execFileSync(process.execPath, ["-p", "fs.readFileSync('/proc/self/status', 'utf8')"]);
   // What Node itself needs depends on its version.

@@ -88,7 +88,7 @@ t.test("neither a removed member nor a dead job holds up the others", async (t) 
   t.match(await reserve("n2"), YES);
 });
 
-t.test("a write whose outcome is unknown is undone, and the answer is no", async (t) => {
+t.test("a reservation write with an unknown outcome is undone, and the stop is refused", async (t) => {
   const { put } = Client.prototype;
   t.capture(Client.prototype, "put", async (...args: Parameters<Client["put"]>) => {
     await put.apply(client, args);

@@ -11,7 +11,7 @@ t.setTimeout(300_000 * (TO - FROM + 1));
 
 for (let seed = FROM; seed <= TO; seed++)
   t.test(
-    `a fit majority serves beside full and stalled disks (seed ${seed})`,
+    `a healthy majority keeps serving despite full and stalled disks (seed ${seed})`,
     { timeout: 300_000 },
     async (t) => {
       const trial = new FitnessTrial({ seed, crypto: new SystemCrypto(), settle: settledPromises });

@@ -25,7 +25,7 @@ t.test("every link of the packaged manual leads to a packaged file", async (t) =
   t.match(files.get("guides/install.md"), "](../SECURITY.md#");
 });
 
-t.test("the build warns of a Node that gets no more fixes", async (t) => {
+t.test("the build warns of an end-of-life Node version", async (t) => {
   const { endOfLifeWarning } = await script("bundled-node.mjs");
   t.match(endOfLifeWarning("20.20.2", Date.parse("2026-05-02")), /no security fixes.*--node/);
   t.equal(endOfLifeWarning("22.1.0", Date.parse("2026-05-02")), undefined);
@@ -38,7 +38,7 @@ t.test("the installation guide agrees with the build on which Node is bundled", 
   t.match(textOf("docs/guides/install.md"), /bundles the Node that built it.*KVD_NODE/);
 });
 
-t.test("a build without the modules asks for them in one line", async (t) => {
+t.test("a build with missing modules reports that in one line", async (t) => {
   const clone = mkdtempSync(join(tmpdir(), "kvd-clone-"));
   t.teardown(() => rmSync(clone, { recursive: true }));
   cpSync(join(REPOSITORY, "scripts/engine"), join(clone, "scripts/engine"), { recursive: true });

@@ -39,7 +39,7 @@ function flagsIn({ text }: SourceFile): readonly { readonly flag: string; readon
   return [...prose.matchAll(FLAG)].map(({ 0: flag, index }) => ({ flag, line: lineAt(prose, index) }));
 }
 
-t.test("an engine gives a hint, and leaves the flag to the command line", async (t) => {
+t.test("code in src/tools gives hints, and leaves flag names to the CLI", async (t) => {
   const named = ENGINES.filter(({ text }) => text.includes("--")).flatMap((file) =>
     flagsIn(file).map((found) => ({ ...found, path: file.path.replace("src/tools/", "") })),
   );

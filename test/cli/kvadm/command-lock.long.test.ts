@@ -170,7 +170,7 @@ t.test("an update that outlasts its lock does not report success", async (t) => 
   t.match(await kvadm("key update app --prefix c/"), { status: 1, stderr: /its lock expired/ });
 });
 
-t.test("a second directory of keys comes with a warning", async (t) => {
+t.test("creating a second key directory prints a warning", async (t) => {
   const cluster = await startCluster(t, { nodes: 1 });
   t.notMatch(await cluster.kvadmLine("cluster secure --out @/one"), { stderr: /warning/ });
   t.match(await cluster.kvadmLine("cluster secure --out @/two"), { status: 0, stderr: /files from one run/ });

@@ -13,7 +13,7 @@ function setUp() {
   return { world, client: world.client(), requestId };
 }
 
-t.test("a retry that asks for less than the first attempt gets its result", async (t) => {
+t.test("a retry that requests fewer fields than the first attempt still gets its result", async (t) => {
   for (const lifetime of [{}, { ttlMs: 60_000 }])
     for (const first of [{ previous: true }, { previous: true, value: false }, {}] as ModifyOptions[]) {
       const { world, client, requestId } = setUp();

@@ -52,7 +52,7 @@ const OTHER_MOVES = Array.from({ length: PAST_MOVES_MAX }, () => ({
   adoptedAt: 90,
 }));
 
-t.test("a watch whose next changes went with their group says where the history begins", async (t) => {
+t.test("a watch whose changes were dropped with their group reports the oldest revision", async (t) => {
   await t.rejects(resume([MOVE, ...OTHER_MOVES.slice(1)]), {
     name: "KvdError",
     failure: { code: "compacted", oldest: 52 },

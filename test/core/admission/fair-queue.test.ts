@@ -78,7 +78,7 @@ class Bench {
 }
 
 t.test(
-  "senders get equal parts however many connections they have, and so do those connections",
+  "senders get equal shares regardless of their connection count, and so do their connections",
   async (t) => {
     const bench = new Bench();
     for (let connection = 1; connection <= 5; connection++) bench.add(300 * connection, { connection });
@@ -92,7 +92,7 @@ t.test(
   },
 );
 
-t.test("the parts are equal in cost, whether it lies in requests or in answers", async (t) => {
+t.test("shares are equal by cost, counting both requests and responses", async (t) => {
   for (const [cost, answerBytes] of [
     [64 * KIB, 0],
     [16 * KIB, 48 * KIB],
@@ -183,7 +183,7 @@ t.test("jobs that never end do not block the others for long", async (t) => {
   t.equal(bench.underWay.length, 20);
 });
 
-t.test("urgent jobs start at once beside a full window, and do not count in it", async (t) => {
+t.test("urgent jobs start immediately when the window is full, and do not count against it", async (t) => {
   const bench = new Bench();
   bench.add(URGENT_MAX, { isUrgent: true });
   bench.add(100);
@@ -193,7 +193,7 @@ t.test("urgent jobs start at once beside a full window, and do not count in it",
   t.equal(bench.underWay.length, 2 * URGENT_MAX + data, "each connection has its own bound");
 });
 
-t.test("the bound of urgent jobs holds while they stay unanswered for seconds", async (t) => {
+t.test("the limit on urgent jobs holds while they stay unanswered for seconds", async (t) => {
   const bench = new Bench();
   bench.add(URGENT_MAX, { isUrgent: true });
   bench.pass(1_000);
@@ -202,7 +202,7 @@ t.test("the bound of urgent jobs holds while they stay unanswered for seconds", 
   t.equal(bench.underWay.filter(({ isUrgent }) => isUrgent).length, URGENT_MAX);
 });
 
-t.test("a flood of urgent jobs shares its connection's part with the data, and takes no other", async (t) => {
+t.test("a flood of urgent jobs splits only its own connection's share with normal jobs", async (t) => {
   const bench = new Bench();
   bench.add(2000);
   bench.add(2000, { isUrgent: true });
@@ -237,7 +237,7 @@ t.test("a few small requests of a busy sender's quiet connections start at once"
   t.equal(small(), 1, "the bound is free again");
 });
 
-t.test("the first line goes before its sender's connections, but not before other senders", async (t) => {
+t.test("the priority queue precedes its sender's connections, but not other senders", async (t) => {
   const bench = new Bench();
   bench.add(300, { sender: "b" });
   bench.add(300);
@@ -252,7 +252,7 @@ t.test("the first line goes before its sender's connections, but not before othe
   );
 });
 
-t.test("a connection earns no credit while the first line is served", async (t) => {
+t.test("a connection earns no credit while the priority queue is served", async (t) => {
   const bench = new Bench();
   bench.add(300);
   bench.add(300, { connection: FIRST });

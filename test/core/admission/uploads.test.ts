@@ -30,7 +30,7 @@ function setUp() {
   };
 }
 
-t.test("one sender gets half of the capacity, and the sender that has had least is next", async (t) => {
+t.test("a sender gets at most half of the capacity, and the least served sender goes next", async (t) => {
   const { uploads, add, named, news } = setUp();
   add("a1 a2 a3 b1 b2 c1 c2 d1");
   t.same(news(), ["a1", "a2", "b1", "b2"]);
@@ -38,7 +38,7 @@ t.test("one sender gets half of the capacity, and the sender that has had least 
   t.same(news(), ["c1", "d1", "c2", "a3"]);
 });
 
-t.test("a stalled body gives its capacity up, and takes it again when it is complete", async (t) => {
+t.test("a stalled body releases its capacity, and reacquires it when complete", async (t) => {
   const { uploads, add, pass, named, news } = setUp();
   add("a1 a2 a3 a4 a5");
   await pass(READING_MS);

@@ -1,7 +1,7 @@
 import t from "tap";
 import { AssertionError, assert, present, unreachable } from "../../../src/core/base/assert.ts";
 
-t.test("a broken invariant stops the program and names itself", async (t) => {
+t.test("a failed assertion throws an error that names the invariant", async (t) => {
   t.throws(() => assert(false, "I4: the promised ballot never falls"), {
     name: "AssertionError",
     message: "I4: the promised ballot never falls",

@@ -18,7 +18,7 @@ const closeBytes = fc
   .array(fc.constantFrom(0, 1, 0x7f, 0x80, 0xfe, 0xff), { maxLength: 6 })
   .map((v) => bytes(...v));
 
-t.test("the order of bytes is that of their unsigned values, a prefix first", async (t) => {
+t.test("bytes compare as unsigned values, and a prefix sorts first", async (t) => {
   t.ok(compareBytes(bytes(0x7f), bytes(0x80)) < 0, "0x80 is not negative");
   t.ok(compareBytes(bytes(1), bytes(1, 0)) < 0);
   t.ok(compareBytes(bytes(2), bytes(1, 255)) > 0);
@@ -43,7 +43,7 @@ t.test("arrays are equal exactly when their order says so", async () => {
   );
 });
 
-t.test("joined parts come back by cutting, and do not share memory with the whole", async (t) => {
+t.test("concatenated parts can be sliced out again, and share no memory with the result", async (t) => {
   fc.assert(
     fc.property(fc.array(anyBytes, { maxLength: 5 }), (parts) => {
       const joined = concatBytes(parts);
@@ -61,7 +61,7 @@ t.test("joined parts come back by cutting, and do not share memory with the whol
   t.equal(joined[0], 1);
 });
 
-t.test("a copy owns its memory, whatever it was a view of", async (t) => {
+t.test("a copy never shares memory with its source", async (t) => {
   const datagram = bytes(1, 2, 3, 4);
   const copy = copyBytes(datagram.subarray(1, 3));
   datagram.fill(0);
@@ -69,7 +69,7 @@ t.test("a copy owns its memory, whatever it was a view of", async (t) => {
   t.equal(copy.buffer.byteLength, 2, "the datagram is not pinned");
 });
 
-t.test("hexadecimal text comes back as the bytes it was made of", async () => {
+t.test("hexadecimal encoding round-trips", async () => {
   fc.assert(fc.property(anyBytes, (value) => equalBytes(fromHex(toHex(value)) ?? bytes(99), value)));
 });
 
@@ -99,7 +99,7 @@ t.test("a key lies in [prefix, end) exactly when it starts with the prefix", asy
   );
 });
 
-t.test("the end of a prefix leaves the prefix as it was, also in a Buffer", async (t) => {
+t.test("computing a prefix's end does not modify the prefix, even in a Buffer", async (t) => {
   const prefix = Buffer.from([1, 2]);
   t.strictSame(prefixEnd(prefix), new Uint8Array([1, 3]));
   t.strictSame([...prefix], [1, 2]);

@@ -4,7 +4,7 @@ import t from "tap";
 import { crc32Within } from "../../../src/core/base/crc32.ts";
 import { fc } from "../../framework/fast-check.ts";
 
-t.test("the checksum of a part is that of zlib", async () => {
+t.test("the checksum of a byte range matches zlib's", async () => {
   fc.assert(
     fc.property(
       fc.uint8Array({ minLength: 8, maxLength: 200 }),

@@ -33,13 +33,13 @@ const RETRYABLE: Readonly<Record<ErrorCode, boolean>> = {
   moved: true,
 };
 
-t.test("each code says whether the same request may succeed later", async (t) => {
+t.test("each error code declares whether it is retryable", async (t) => {
   for (const [code, expected] of Object.entries(RETRYABLE)) {
     t.equal(isRetryable(code as ErrorCode), expected, code);
   }
 });
 
-t.test("a failure carries its code's answer and the outcome that the caller states", async (t) => {
+t.test("a failure has its code's retryability and the given outcome", async (t) => {
   t.strictSame(failure("timeout", "unknown", "no answer within 5s"), {
     code: "timeout",
     outcome: "unknown",
@@ -48,7 +48,7 @@ t.test("a failure carries its code's answer and the outcome that the caller stat
   });
 });
 
-t.test("an error shows its failure's message, and the id to repeat a mutating request with", async (t) => {
+t.test("an error has its failure's message, and the request id for retrying a write", async (t) => {
   const refused = failure("no_leader", "not_applied", "nobody leads: try again");
   const error = new KvdError(refused, "00ff:7:1700000000000");
   t.equal(error.message, refused.message);

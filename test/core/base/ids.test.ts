@@ -24,7 +24,7 @@ const someRound = fc.oneof(
   fc.constant(ROUND_LIMIT - 1),
 );
 
-t.test("a ballot comes apart into the round and node that it was made of", async () => {
+t.test("a ballot decomposes into its round and node", async () => {
   fc.assert(
     fc.property(someRound, someNode, (round, node) => {
       const made = ballot(round, node);
@@ -56,7 +56,7 @@ t.test("a ballot with round zero, without a node, or beyond the safe integers is
   t.throws(() => ballot(1.5, nodeId(1)), { name: "AssertionError" });
 });
 
-t.test("people and scripts see a ballot as ROUND.NODE, at every size", async (t) => {
+t.test("a ballot of any size is formatted as ROUND.NODE", async (t) => {
   t.equal(formatBallot(ballot(12, nodeId(3))), "12.3");
   t.equal(formatBallot(ballot(ROUND_LIMIT - 1, nodeId(NODE_ID_MAX))), `${ROUND_LIMIT - 1}.${NODE_ID_MAX}`);
 });

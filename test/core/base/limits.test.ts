@@ -18,12 +18,12 @@ t.test("the largest request fits the limits of the layers below", async (t) => {
   );
 });
 
-t.test("a leader that is well is heard thrice within the shortest election time-out", async (t) => {
+t.test("three heartbeats fit in the shortest election timeout", async (t) => {
   t.ok(limits.HEARTBEAT_MS * 3 <= limits.ELECTION_TIMEOUT_MS_MIN);
   t.equal(limits.HEARTBEAT_MS % limits.TICK_MS, 0, "waits are whole ticks");
   t.equal(limits.ELECTION_TIMEOUT_MS_MIN % limits.TICK_MS, 0);
 });
 
-t.test("the jam guard allows more jumps than a cluster lives to see", async (t) => {
+t.test("the round jump limit allows a million jumps before ballots overflow", async (t) => {
   t.ok(2 ** 43 / limits.ROUND_JUMP_MAX >= 2 ** 20);
 });

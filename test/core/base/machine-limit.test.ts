@@ -3,7 +3,7 @@ import { machineLimitOf } from "../../../src/core/base/machine-limit.ts";
 
 const failure = (message: string, code?: string | number) => Object.assign(new Error(message), { code });
 
-t.test("each limit of the machine is named, however it is reported", async (t) => {
+t.test("each resource limit is recognized, however it is reported", async (t) => {
   for (const [error, advice] of [
     [failure("EMFILE: too many open files, open '/d/journal'", "EMFILE"), /ulimit -n/],
     [failure("Too many open files: Attempting to setup locks", 24), /ulimit -n/],
@@ -18,7 +18,7 @@ t.test("each limit of the machine is named, however it is reported", async (t) =
     t.match(machineLimitOf(error), advice, error.message);
 });
 
-t.test("damage is no limit, whatever the key or the directory is called", async (t) => {
+t.test("corruption is not mistaken for a resource limit, whatever the key or path is called", async (t) => {
   for (const error of [
     failure("MDB_CORRUPTED: Located page was wrong type", -30796),
     failure("EIO: i/o error, read", "EIO"),

@@ -1,7 +1,7 @@
 import t from "tap";
 import { newBytes } from "../../../src/core/base/new-bytes.ts";
 
-t.test("memory for a record has its length, is zero, and belongs to no other record", async (t) => {
+t.test("a record's buffer has the requested length, is zeroed, and overlaps no other", async (t) => {
   // Enough for several blocks, with lengths on both sides of what is shared.
   const records = Array.from({ length: 500 }, (_, index) => newBytes((index * 37) % 4200));
   for (const [index, record] of records.entries()) {

@@ -8,7 +8,7 @@ const someKey = fc
   .tuple(fc.constantFrom(0, 8, 64, 2 ** 32, 2 ** 52), fc.nat(5))
   .map(([base, more]) => base + more);
 
-t.test("it holds what a Map holds, whichever keys collide", async () => {
+t.test("it behaves like a Map, even when keys collide", async () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(someKey, fc.boolean(), someKey), { size: "medium" }), (steps) => {
       const [serial, model] = [new SerialMap(), new Map<number, object>()];

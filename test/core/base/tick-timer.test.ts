@@ -17,12 +17,12 @@ async function orderAfter(stallMs: number, onAnswer: (timer: TickTimer) => void 
   return order;
 }
 
-t.test("a late tick first lets the waiting answers in", async (t) => {
+t.test("a late tick lets pending replies be processed first", async (t) => {
   t.same(await orderAfter(0), ["tick 0", "answer"]);
   t.same(await orderAfter(200), ["answer", "tick 190"]);
 });
 
-t.test("a late tick does not follow a stop", async (t) => {
+t.test("a late tick does not fire after a stop", async (t) => {
   t.same(await orderAfter(200, (timer) => timer.stop()), ["answer"]);
 });
 
@@ -38,13 +38,13 @@ async function ticksAfter(nowMs: number, dueMs: number) {
   return ticks;
 }
 
-t.test("a tick is put off if that gains enough, and brought forward in any case", async (t) => {
+t.test("a tick is postponed only if that gains enough, but can always be moved earlier", async (t) => {
   t.same(
     [await ticksAfter(0, 1000), await ticksAfter(0, 300), await ticksAfter(0, 50)],
     [[1000], [100], [50]],
   );
 });
 
-t.test("an overdue tick is not put off", async (t) => {
+t.test("an overdue tick is not postponed", async (t) => {
   t.same(await ticksAfter(400, 1000), [400]);
 });

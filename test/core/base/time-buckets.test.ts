@@ -9,7 +9,7 @@ import {
   TIME_BUCKETS,
 } from "../../../src/core/base/time-buckets.ts";
 
-t.test("a bucket ends at most a fifth above what it holds, and never below it", async (t) => {
+t.test("a bucket's upper bound is at most 20 % above its values, and never below them", async (t) => {
   for (let ms = 1 / 16; ms < 240_000; ms *= 1.07) {
     const endMs = bucketEndMs(bucketOf(ms));
     t.ok(endMs >= ms * (1 - 1e-9) && endMs <= ms * 1.2, `${ms} in ${endMs}`);
@@ -22,7 +22,7 @@ t.test("durations out of range go into the first or last bucket", async (t) => {
   t.equal(bucketOf(1e12), TIME_BUCKETS - 1);
 });
 
-t.test("a quantile is the end of the bucket that its rank lies in", async (t) => {
+t.test("a quantile is the upper bound of the bucket that contains its rank", async (t) => {
   const counts: number[] = new Array(TIME_BUCKETS).fill(0);
   counts[bucketOf(1)] = 98;
   counts[bucketOf(100)] = 2;

@@ -1,7 +1,7 @@
 import t from "tap";
 import { formatRequestId, parseRequestId } from "../../../src/core/calls/request-id.ts";
 
-t.test("a request id survives being printed and typed", async (t) => {
+t.test("a request id round-trips through its text form", async (t) => {
   const id = {
     client: Uint8Array.from({ length: 16 }, (_, index) => index * 16),
     sequence: 19,
@@ -10,7 +10,7 @@ t.test("a request id survives being printed and typed", async (t) => {
   t.same(parseRequestId(formatRequestId(id)), id);
 });
 
-t.test("nothing else is taken for a request id", async (t) => {
+t.test("malformed request ids are rejected", async (t) => {
   const client = "00".repeat(16);
   for (const text of [
     "",

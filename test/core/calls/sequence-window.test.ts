@@ -13,7 +13,7 @@ t.test("acknowledged is the end of the finished prefix", async (t) => {
   t.equal(window.acknowledged, 3);
 });
 
-t.test("a doubtful sequence holds it back until the cluster itself forgets", async (t) => {
+t.test("a sequence with an unknown outcome blocks acknowledgment until its result expires", async (t) => {
   const window = new SequenceWindow();
   const one = window.next();
   window.finish(window.next());

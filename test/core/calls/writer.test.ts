@@ -29,7 +29,7 @@ t.test("every attempt of a change carries the same bytes, however late it is", a
   t.match(decodeCommand(first.command), { identity: { sequence: 2, deadlineMs: 1_500, acknowledged: 0 } });
 });
 
-t.test("a change that never left has no request id, one that did has", async (t) => {
+t.test("a write has a request id only once it has been sent", async (t) => {
   const { writer } = writerAt(1_000);
   const mutation = writer.begin(PUT, 500, {});
   t.equal(writer.requestIdText(mutation), undefined);
@@ -61,7 +61,7 @@ t.test("a deadline based on a wrong cluster time is recomputed, a limited number
 });
 
 t.test(
-  "a chosen identity stands in the request, with a deadline of its own, and holds nothing back",
+  "a caller-supplied identity is sent with its own deadline, and uses no sequence of the client",
   async (t) => {
     const { writer } = writerAt(1_000);
     const client = new Uint8Array(16).fill(9);
@@ -79,7 +79,7 @@ t.test(
 );
 
 // Nodes refuse a deadline with a fraction as malformed.
-t.test("a deadline is an integer, whatever remains of the time-out", async (t) => {
+t.test("a deadline is an integer, whatever remains of the timeout", async (t) => {
   const { writer } = writerAt(1_000);
   const request = writer.request(writer.begin(PUT, 499.25, {}), 1, 100);
   if (request.kind !== "mutate") throw new Error("not a change");

@@ -3,7 +3,7 @@ import type { Ballot } from "../../../src/core/base/ids.ts";
 import { ClusterTimeEstimate, LeaderClock } from "../../../src/core/kv/cluster-time.ts";
 
 t.test(
-  "a leader's clock continues from cluster time, and is steered to the wall clock by at most 1 %",
+  "a leader's clock continues from cluster time, and slews toward the wall clock by at most 1 %",
   async (t) => {
     const behind = new LeaderClock(1_000_000, 0, 5_000_000);
     t.equal(behind.stamp(10_000, 5_010_000), 1_010_100);
@@ -15,13 +15,13 @@ t.test(
   },
 );
 
-t.test("a wall clock that jumps moves no stamp", async (t) => {
+t.test("a wall clock jump does not make timestamps jump", async (t) => {
   const clock = new LeaderClock(1_000_000, 0, 1_000_000);
   t.equal(clock.stamp(1000, 9e12), 1_001_010);
   t.equal(clock.stamp(1000, 0), 1_001_010, "nor does the same moment twice");
 });
 
-t.test("stamps are whole and never go down", async (t) => {
+t.test("timestamps are integers and never decrease", async (t) => {
   const clock = new LeaderClock(1_000_000, 0.25, 500);
   let last = 0;
   for (let nowMs = 1; nowMs < 100; nowMs += 0.3) {
@@ -36,7 +36,7 @@ t.test("a monotonic clock that runs back is a bug", async (t) => {
   t.throws(() => clock.stamp(99, 1), /ran back/);
 });
 
-t.test("cluster time begins at the wall", async (t) => {
+t.test("cluster time starts at the wall clock time", async (t) => {
   t.equal(new LeaderClock(0, 50, 1_700_000_000_000).stamp(60, 1_700_000_000_010), 1_700_000_000_010);
   t.equal(new ClusterTimeEstimate(0, 0).at(5, 1_700_000_000_000.5), 1_700_000_000_000);
 });

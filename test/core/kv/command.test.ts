@@ -54,7 +54,7 @@ t.test("when space is short, only operations that add data are refused", async (
 });
 
 t.test(
-  "a transaction counts at least what it takes on the wire, so that its limit is one of the message",
+  "a transaction's counted size covers its encoded size, so its limit also bounds the message",
   async () => {
     const transaction = operation.filter((made) => made.kind === "txn");
     fc.assert(

@@ -65,7 +65,7 @@ const changesOf = (draft: Draft): string[] =>
   draft.rows().flatMap((row) => (row.table === "events" ? row.events.map(changeText) : []));
 const all = { start: new Uint8Array(0), end: undefined };
 
-t.test("a request takes one revision however much it changes, the next one another", async (t) => {
+t.test("each request takes one revision, however many keys it changes", async (t) => {
   const { draft } = draftOver({ a: "1" });
   draft.begin();
   t.equal(draft.put(text("b"), text("2")).modRevision, 2);
@@ -88,7 +88,7 @@ t.test("a request takes one revision however much it changes, the next one anoth
   t.equal(rowsIn(draft, "keys").length, 2);
 });
 
-t.test("a key that is made again continues the chain of its changes, unless that is forgotten", async (t) => {
+t.test("a re-created key continues its change history, unless that was compacted", async (t) => {
   const { state, draft } = draftOver({ a: "1", b: "2", c: "3", d: "4", e: "5" });
   state.deleted.set("x", 2);
   state.deleted.set("y", 3);
@@ -133,7 +133,7 @@ t.test("undo removes later changes completely, and keeps earlier ones", async (t
 
 const someKey = fc.string({ unit: fc.constantFrom("a", "b", "\xff"), minLength: 1, maxLength: 2 });
 
-t.test("a range sees the slot's changes and the state as one, in the order of bytes", async () => {
+t.test("a range read merges the slot's changes with the state, in byte order", async () => {
   fc.assert(
     fc.property(
       fc.array(someKey),

@@ -28,7 +28,7 @@ t.test("a lease that is kept alive a million times takes no more memory than one
   t.equal(expiries.takeRows().length, 1);
 });
 
-t.test("the keys of a lease that ends come in order, without those that left", async (t) => {
+t.test("an ending lease's keys are returned in order, excluding detached ones", async (t) => {
   const expiries = empty();
   expiries.setLease(1, { ttlMs: 100, expiresMs: 1 });
   for (const key of ["c", "a", "b", "d"]) expiries.set(key, { kind: "lease", leaseId: 1 });
@@ -45,7 +45,7 @@ t.test("the keys of a lease that ends come in order, without those that left", a
   t.equal(expiries.size, 1);
 });
 
-t.test("leases are listed by number, those that have ended left out", async (t) => {
+t.test("leases are listed by number, excluding ended ones", async (t) => {
   const expiries = empty();
   for (const id of [10, 9, 2 ** 53 - 1, 100])
     expiries.setLease(id, { ttlMs: 1, expiresMs: id === 100 ? 5 : 50 });

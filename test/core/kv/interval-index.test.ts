@@ -3,7 +3,7 @@ import t from "tap";
 import { IntervalIndex, type TextInterval } from "../../../src/core/kv/interval-index.ts";
 import { seeded } from "../../framework/fixtures/hostile-bytes.ts";
 
-t.test("it finds what a scan of all intervals finds, whatever came and went", async () => {
+t.test("lookups match a linear scan after any insertions and removals", async () => {
   const below = seeded(5);
   const encoded = (): string => "abcdefgh"[below(8)] as string;
   const index = new IntervalIndex<number>();

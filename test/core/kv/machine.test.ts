@@ -52,7 +52,7 @@ t.test("commands of one batch see each other, and a key has one row", async (t) 
   t.same(effects.meta, { ...FRESH_META, revision: 4, timeMs: 7, keyCount: 1 });
 });
 
-t.test("cluster time never goes back, and an empty batch moves it", async (t) => {
+t.test("cluster time never decreases, and an empty batch advances it", async (t) => {
   const bench = new Bench();
   bench.apply(100);
   t.equal(bench.machine.timeMs, 100);
@@ -95,7 +95,7 @@ t.test("slots are applied one after the other (I14)", async (t) => {
   t.throws(() => bench.machine.applyNoop(3 as Slot), /I14/);
 });
 
-t.test("an operation that cannot be is answered so and recorded", async (t) => {
+t.test("an invalid operation is refused, and the refusal is recorded", async (t) => {
   const bench = new Bench();
   const long = command(put("k".repeat(1921), ""), { sequence: 1 });
   t.match(bench.one(0, long), { failure: { code: "too_large", message: /1921 bytes.*1920.*key_bytes_max/ } });
@@ -108,7 +108,7 @@ t.test("an operation that cannot be is answered so and recorded", async (t) => {
   t.equal(bench.machine.revision, 0);
 });
 
-t.test("an answer above the limit is kept as too large to repeat", async (t) => {
+t.test("an oversized result is recorded as too large to replay", async (t) => {
   const bench = new Bench();
   bench.one(0, command(put("a", "x".repeat(5000)), { sequence: 1 }));
   t.match(bench.one(0, command(put("a", "1", true), { sequence: 2 })), {

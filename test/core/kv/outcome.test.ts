@@ -6,7 +6,7 @@ function answered(value: Uint8Array): CommandOutcome {
   return { kind: "result", result: { kind: "put", revision: 9, createRevision: 1, version: 2, previous } };
 }
 
-t.test("an answer up to the limit is repeated as it was", async (t) => {
+t.test("a result within the size limit is replayed unchanged", async (t) => {
   const outcome = answered(new Uint8Array(4096 - 64).fill(3));
   t.same(repeatedOutcome(storedOutcome(outcome)), { ...outcome, repeated: true });
 });

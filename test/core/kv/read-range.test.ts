@@ -20,7 +20,7 @@ function keys(query: Partial<RangeQuery>): string {
   return items.map(({ key }) => Buffer.from(key).toString()).join("") + (more ? "+" : "");
 }
 
-t.test("an interval is half-open and a bound that is exactly reached leaves nothing more", async (t) => {
+t.test("an interval is half-open, and an exactly full last page reports no more keys", async (t) => {
   t.equal(keys({}), "abcd");
   t.equal(keys({ start: text("b"), end: text("d") }), "bc");
   t.equal(keys({ limit: 4 }), "abcd");
@@ -29,7 +29,7 @@ t.test("an interval is half-open and a bound that is exactly reached leaves noth
   t.equal(keys({ start: text("x") }), "");
 });
 
-t.test("bytes bound a page, but a first item is always given", async (t) => {
+t.test("a page is limited by bytes, but always includes its first item", async (t) => {
   t.equal(keys({ bytesMax: 2500 }), "ab+");
   t.equal(keys({ bytesMax: 1 }), "a+");
   t.equal(keys({ bytesMax: 2500, keysOnly: true }), "abcd", "values left out do not count");

@@ -5,7 +5,7 @@ import { readResult, writeResult } from "../../../src/core/kv/result-layout.ts";
 import { fc } from "../../framework/fast-check.ts";
 import { result } from "../../framework/fixtures/arbitraries.ts";
 
-t.test("every result is read as it was written, and a row that ends early is noticed", async () => {
+t.test("every result round-trips, and a truncated row is detected", async () => {
   fc.assert(
     fc.property(result, fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }), (made, share) => {
       const writer = new FieldWriter();

@@ -24,7 +24,7 @@ function pinning(part: unknown): unknown {
   return Object.fromEntries(Object.entries(part).map(([name, inner]) => [name, pinning(inner)]));
 }
 
-t.test("a result that is kept pins no memory but its own, and says the same", async () => {
+t.test("a retained result is an equal copy that pins no other memory", async () => {
   fc.assert(
     fc.property(result, (made) => {
       const owned = ownedResult(pinning(made) as Result);

@@ -6,7 +6,7 @@ import { fc } from "../../framework/fast-check.ts";
 const someText = fc.constantFrom("", "\x00", "a", "aa", "b", "\x7f", "\x80", "\xff");
 const someStep = fc.record({ text: someText, adds: fc.boolean(), asks: fc.boolean(), start: someText });
 
-t.test("the texts come in order, each once, after any additions and removals", async () => {
+t.test("keys are returned in order and once each, after any additions and removals", async () => {
   fc.assert(
     fc.property(fc.array(someStep, { maxLength: 60 }), (steps) => {
       const present = new Set<string>();

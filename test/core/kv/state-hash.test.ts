@@ -76,7 +76,7 @@ const ROWS: readonly Row[] = [
   },
 ];
 
-t.test("whatever a slot does to the state shows in the hash, to the bit", async (t) => {
+t.test("every state change in a slot affects the hash, down to a single bit", async (t) => {
   const hashes = new Set(ROWS.map((row) => of(0, slotOf(row))));
   t.equal(hashes.size, ROWS.length, "every row has a hash of its own");
   hashes.add(of(0, slotOf()));
@@ -135,7 +135,7 @@ t.test("a principal's serial shows in the hash", async (t) => {
   t.not(hashOf(7), hashOf(8));
 });
 
-t.test("a difference stays", async (t) => {
+t.test("hashes that have diverged stay different", async (t) => {
   const hash = new StateHash(crypto);
   let [left, right] = [1, 2];
   for (let at = 0; at < 1000; at++) {
@@ -152,7 +152,7 @@ t.test("rows that nodes drop at their own pace, and derived rows, are not hashed
   t.equal(of(0, slotOf({ table: "tombstones", key: bytes("colour"), revision: 2 })), none);
 });
 
-t.test("a hash is shown with as many digits as it can have", async (t) => {
+t.test("a hash is formatted at a fixed width", async (t) => {
   t.equal(formatStateHash(0), "00000000000000");
   t.equal(formatStateHash(Number.MAX_SAFE_INTEGER), "1fffffffffffff");
 });

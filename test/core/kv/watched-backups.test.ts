@@ -14,7 +14,7 @@ const namesAfter = (...names: string[]) =>
     .reduce<readonly WatchedBackup[]>((watched, report) => withReport(watched, report, () => true), [])
     .map(({ name }) => name);
 
-t.test("a backup that begins to send its name leaves no late twin", async (t) => {
+t.test("a backup that starts sending its name replaces its unnamed entry", async (t) => {
   t.same(namesAfter(standInName("other"), standInName("nightly"), "a", "b", "a"), [
     "unnamed:other",
     "b",
@@ -22,7 +22,7 @@ t.test("a backup that begins to send its name leaves no late twin", async (t) =>
   ]);
 });
 
-t.test("many names neither fill the state nor push out the backup that died first", async (t) => {
+t.test("the list of backup names is bounded, and keeps the first backup that died", async (t) => {
   const names = namesAfter("dead", ...Array.from({ length: 99 }, (_, run) => `pod-${run}`));
   t.same([names.length, names[0], names.at(-1)], [32, "dead", "pod-98"]);
 });

@@ -12,7 +12,7 @@ function accept(ballot: Ballot, slot: number, text: string, chosen = 1): AcceptM
   return { kind: "accept", ballot, slot: s(slot), chosen: s(chosen), value: batch(text) };
 }
 
-t.test("a promise leaves after its write, never before", async (t) => {
+t.test("a promise is sent only after it is on disk", async (t) => {
   const effects = new Bench().receive(2, prepare(b(1, 2)));
   t.same(effects.writes, [{ kind: "promised", ballot: b(1, 2) }]);
   t.equal(effects.urgent, true);
@@ -30,7 +30,7 @@ t.test("a repeated Prepare writes nothing and is answered behind the earlier wri
   t.equal(effects.urgent, true);
 });
 
-t.test("a lower Prepare or Accept is rejected at once with the promise in the way", async (t) => {
+t.test("a lower Prepare or Accept is rejected immediately with the promised ballot", async (t) => {
   const bench = new Bench();
   bench.receive(3, prepare(b(2, 3)));
   for (const [message, of] of [
@@ -102,7 +102,7 @@ t.test("after a restart, too, only the chosen value is answered as accepted in a
   t.equal(overDamage.writes.length, 0);
 });
 
-t.test("a promise reports accepted, chosen, empty and damaged slots as what they are", async (t) => {
+t.test("a promise distinguishes accepted, chosen, empty and damaged slots", async (t) => {
   const bench = new Bench({
     recovered: {
       promised: b(2, 2),
@@ -122,7 +122,7 @@ t.test("a promise reports accepted, chosen, empty and damaged slots as what they
   );
 });
 
-t.test("a page ends at its bounds, and the next one goes on from there", async (t) => {
+t.test("a page respects its limits, and the next one continues from there", async (t) => {
   const bench = new Bench({
     recovered: {
       promised: b(1, 2),
@@ -140,7 +140,7 @@ t.test("a page ends at its bounds, and the next one goes on from there", async (
   t.same(sizes, [PAGE_SLOTS_MAX, PAGE_SLOTS_MAX, 2999 - 2 * PAGE_SLOTS_MAX]);
 });
 
-t.test("below the first kept slot a page says nothing at all", async (t) => {
+t.test("a page below the first retained slot has no reports", async (t) => {
   const bench = new Bench({ recovered: { firstKept: s(10), learned: s(10), end: s(10) } });
   const [page] = messagesOf(bench.receive(3, prepare(b(2, 3), 4)), "promise");
   t.match(page, { from: 4, next: 4, firstKept: 10, reports: [] });

@@ -33,7 +33,7 @@ function renew(leading: LeaderBench): void {
   for (const voter of [2, 4]) leading.accept(voter, 3);
 }
 
-t.test("a learner's grant makes no lease", async (t) => {
+t.test("a learner's grant does not count toward a lease", async (t) => {
   const leading = leasing();
   leading.beat([4], 2);
   t.equal(isLeased(leading), false);
@@ -53,7 +53,7 @@ t.test("a lease ends in the step in which its leader learns an entry", async (t)
   t.strictSame(reads, [{ id: 2, index: undefined }], "nobody leads, so the read gets no index");
 });
 
-t.test("the lease behind an entry takes grants to later rounds, of a quorum of the new voters", async (t) => {
+t.test("after a membership change, a lease needs new grants from a quorum of the new voters", async (t) => {
   const leading = leasing();
   for (let beats = 0; beats < 5; beats++) leading.beat([2, 3, 4], 2);
   const before = leading.round;
@@ -101,7 +101,7 @@ t.test("a member that granted a lease answers its leader's repeated Prepare, pro
   }
 });
 
-t.test("a leader that an entry takes the vote from has no lease when it hands over", async (t) => {
+t.test("a removed leader has no lease when it transfers leadership", async (t) => {
   const leading = leasing();
   leading.beat([2, 3], 2);
   t.equal(isLeased(leading), true);

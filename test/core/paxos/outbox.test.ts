@@ -2,7 +2,7 @@ import t from "tap";
 import { NO_EFFECTS, Outbox } from "../../../src/core/paxos/outbox.ts";
 import { b, batch, entryOf, n, s } from "../../framework/fixtures/paxos.ts";
 
-t.test("nothing is always the same nothing", async (t) => {
+t.test("an empty outbox always returns the shared NO_EFFECTS object", async (t) => {
   const outbox = new Outbox();
   t.equal(outbox.take(), NO_EFFECTS);
   outbox.writePromised(b(1, 1));

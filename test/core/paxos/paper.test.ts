@@ -179,7 +179,7 @@ t.test("Raft dissertation 9.6: only a quorum of pre-votes leads to a ballot", as
   t.equal(bench.receive(3, GRANTED).writes.length, 1);
 });
 
-t.test("Raft dissertation 3.10: a leader that handed over proposes no more at its ballot", async (t) => {
+t.test("Raft dissertation 3.10: a leader stops proposing at its ballot after a transfer", async (t) => {
   const bench = new Bench();
   const ballot = bench.lead();
   bench.durable(promise(bench, ballot).writeSequence);

@@ -16,7 +16,7 @@ t.test("a peer's marks only rise, and are dropped when it is removed", async (t)
 });
 
 t.test(
-  "a holder has the slot chosen and not truncated; the preferred one first, the unhelpful one last",
+  "a source must have the slot; the preferred peer is picked first, and the unhelpful one last",
   async (t) => {
     const peers = new Peers();
     t.equal(peers.holderOf(s(5), n(2), NOBODY), undefined);

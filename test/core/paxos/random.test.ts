@@ -242,7 +242,7 @@ t.test(`one value per slot under faults, and progress after them (seeds ${FROM}.
   t.ok(FROM === TO || changes > 0, "memberships changed");
 });
 
-t.test("a group whose members each take themselves for a quorum is caught", async (t) => {
+t.test("the test detects a group whose members each act as a quorum", async (t) => {
   const alone = (membership: Membership, node: number): Membership => ({
     ...membership,
     members: membership.members.map((member) => ({

@@ -40,7 +40,7 @@ for (const count of [1, 2, 3, 4, 5, 6, 7]) {
   });
 }
 
-t.test("an idle tick has no effect, nor has another node's ballot", async (t) => {
+t.test("an idle tick has no effect, nor does a message with another node's ballot", async (t) => {
   const bench = new Bench();
   t.equal(bench.step({ kind: "tick" }), NO_EFFECTS);
   const ballot = b(5, 3);
@@ -52,7 +52,7 @@ t.test("without a leader, a read is answered at once without an index", async (t
   t.same(new Bench().step({ kind: "read", id: 4 }).reads, [{ id: 4, index: undefined }]);
 });
 
-t.test("a leader cut off stops serving within two time-outs, the others go on", async (t) => {
+t.test("a partitioned leader stops serving within two timeouts, and the others continue", async (t) => {
   let cut: number = NOBODY;
   const cluster = clusterOf(3, (from, to) => from === cut || to === cut);
   cluster.runUntil(() => cluster.leader !== undefined, 3000);
@@ -66,7 +66,7 @@ t.test("a leader cut off stops serving within two time-outs, the others go on", 
   t.match(old?.replica?.view(cluster.nowMs), { role: "follower", leader: cluster.leader?.id });
 });
 
-t.test("a follower cut off does not disturb the leader when it comes back", async (t) => {
+t.test("a partitioned follower does not disrupt the leader when it returns", async (t) => {
   let cut: number = NOBODY;
   const cluster = clusterOf(3, (from, to) => from === cut || to === cut);
   cluster.runUntil(() => cluster.leader !== undefined, 3000);
@@ -79,7 +79,7 @@ t.test("a follower cut off does not disturb the leader when it comes back", asyn
   t.equal(cluster.leader?.replica?.view(cluster.nowMs).ballot, ballot);
 });
 
-t.test("a hand-over without a target moves the leader without an election time-out", async (t) => {
+t.test("a transfer without a target changes the leader without an election timeout", async (t) => {
   const cluster = clusterOf(3);
   cluster.runUntil(() => cluster.leader !== undefined, 3000);
   cluster.run(100);
@@ -99,7 +99,7 @@ t.test("a leader paused for long serves again only when a quorum has answered si
   t.equal(leader.replica.canPropose(1), false);
 });
 
-t.test("100,000 missed slots are caught up with page by page", async (t) => {
+t.test("a member catches up on 100,000 missed slots page by page", async (t) => {
   const cluster = clusterOf(3);
   cluster.runUntil(() => cluster.leader !== undefined, 3000);
   const absent = cluster.nodes.find((node) => node !== cluster.leader);
@@ -157,7 +157,7 @@ t.test("an install moves the learned watermark, and keeps the promise and later 
   t.match(promise, { from: 430, end: 451, firstKept: 430, reports: [{ slot: 450, kind: "accepted" }] });
 });
 
-t.test("a page of a promise below an installed state says nothing", async (t) => {
+t.test("a promise has no reports for slots below an installed snapshot", async (t) => {
   const bench = strandedBench();
   bench.step({ kind: "install", watermark: s(430), digest: 77, membership: membershipOf(3), state: 5 });
   const prepare = { kind: "prepare", ballot: b(4, 3), from: s(1), handOver: 0 as Ballot } as const;
@@ -177,7 +177,7 @@ t.test("a state that is not needed, or does not reach far enough, is not install
   );
 });
 
-t.test("a node without a state votes, and neither stands nor truncates until it has one", async (t) => {
+t.test("a node without a state votes, but neither campaigns nor truncates until it has one", async (t) => {
   const bench = new Bench({ recovered: { firstKept: s(100), learned: s(200), end: s(200), digest: 5 } });
   bench.step({ kind: "state-lost" });
   const all = bench.run(3000).flatMap(({ messages, writes }) => [...messages, ...writes]);

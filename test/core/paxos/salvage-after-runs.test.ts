@@ -86,28 +86,25 @@ function minorities(nodes: readonly Node[]): readonly (readonly Node[])[] {
   return [...sets, ...nodes.flatMap((one, index) => nodes.slice(index + 1).map((other) => [one, other]))];
 }
 
-t.test(
-  "whatever a minority accepted of what was chosen is salvaged from it, up to the first hole",
-  async (t) => {
-    const counts: Counts = { chosen: 0, accepted: 0, overruled: 0 };
-    for (let seed = 1; seed <= SEEDS; seed++) {
-      const random = new SeededRandom(seed);
-      const cluster = lostGroup(random);
-      for (const survivors of minorities(cluster.nodes)) {
-        for (const { image } of survivors) {
-          const choices = image.learned - image.firstKept + 1;
-          const watermark = slot(image.firstKept + random.below(choices));
-          try {
-            judge(cluster, survivors, watermark, counts);
-          } catch (error) {
-            t.fail(`seed ${seed}, ${survivors.map(({ id }) => `n${id}`).join(" ")}: ${error}`);
-          }
+t.test("chosen values that a surviving minority accepted are salvaged, up to the first gap", async (t) => {
+  const counts: Counts = { chosen: 0, accepted: 0, overruled: 0 };
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const random = new SeededRandom(seed);
+    const cluster = lostGroup(random);
+    for (const survivors of minorities(cluster.nodes)) {
+      for (const { image } of survivors) {
+        const choices = image.learned - image.firstKept + 1;
+        const watermark = slot(image.firstKept + random.below(choices));
+        try {
+          judge(cluster, survivors, watermark, counts);
+        } catch (error) {
+          t.fail(`seed ${seed}, ${survivors.map(({ id }) => `n${id}`).join(" ")}: ${error}`);
         }
       }
     }
-    t.comment(JSON.stringify(counts));
-    t.ok(counts.chosen > SEEDS * 10, `${counts.chosen} chosen slots were read`);
-    t.ok(counts.accepted > SEEDS, `${counts.accepted} values that were accepted alone`);
-    t.ok(counts.overruled > 0, `${counts.overruled} of a lower ballot than another survivor's`);
-  },
-);
+  }
+  t.comment(JSON.stringify(counts));
+  t.ok(counts.chosen > SEEDS * 10, `${counts.chosen} chosen slots were read`);
+  t.ok(counts.accepted > SEEDS, `${counts.accepted} values that were accepted alone`);
+  t.ok(counts.overruled > 0, `${counts.overruled} of a lower ballot than another survivor's`);
+});

@@ -18,7 +18,7 @@ t.test("a process that was held up does not take its own pause for a slow path",
   t.ok(rttMs < 150, `the round trip is taken for ${rttMs} ms`);
 });
 
-t.test("nothing leaves before flush, and one iteration's messages share a packet", async (t) => {
+t.test("nothing is sent before flush, and one iteration's messages share a packet", async (t) => {
   const world = new LossyWorld(1);
   const { a, b } = world.pair();
   world.run(100);
@@ -109,7 +109,7 @@ t.test("a repeated or replayed hello gets the same reply and makes no second lin
   t.equal(b.ups.length, 1, "a hello that nobody proves brings nothing up");
 });
 
-t.test("in flight stays below what a stock receive buffer holds", async (t) => {
+t.test("bytes in flight stay below the default receive buffer size", async (t) => {
   const world = new LossyWorld(1);
   const { a, b } = world.pair({ isSameHost: () => true, receiveBufferBytes: 212_992 });
   let unread = 0;
@@ -128,7 +128,7 @@ t.test("in flight stays below what a stock receive buffer holds", async (t) => {
   t.ok(unreadMax <= 212_992 / 4, `${unreadMax} bytes at once`);
 });
 
-t.test("bytes that come from elsewhere than the link's peer are dropped", async (t) => {
+t.test("datagrams from an address other than the link's peer are dropped", async (t) => {
   const world = new LossyWorld(1);
   const packets: Uint8Array[] = [];
   world.filter = (_from, _to, datagram) => {
@@ -153,7 +153,7 @@ t.test("bytes that come from elsewhere than the link's peer are dropped", async 
   t.equal(b.endpoint.drops().get("packet_repeated"), 1);
 });
 
-t.test("peers that take nothing cost bounded memory, free again once they are given up", async (t) => {
+t.test("unresponsive peers use bounded memory, which is freed when their links are dropped", async (t) => {
   const world = new LossyWorld(1);
   const hub = world.host();
   const readers = Array.from({ length: 20 }, () => world.host());

@@ -16,7 +16,7 @@ class NameServer {
 
 const DB1 = { host: "db1", port: 7400 };
 
-t.test("a name is looked up once, and leads to an IP address from then on", async (t) => {
+t.test("a name is resolved once, and its IP address is cached", async (t) => {
   const server = new NameServer();
   const names = new HostNames(server.lookup);
   let calls = 0;
@@ -47,7 +47,7 @@ t.test("without an answer the next address is tried, and the name looked up agai
   t.equal(names.at(DB1)?.host, "10.0.0.7", "the machine has moved");
 });
 
-t.test("a name that is lost briefly still leads where it did", async (t) => {
+t.test("a name keeps its last address when a lookup briefly fails", async (t) => {
   const server = new NameServer();
   const names = new HostNames(server.lookup);
   names.at(DB1);

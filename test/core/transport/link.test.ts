@@ -4,7 +4,7 @@ import { type Host, indexOf, LossyWorld, numbered } from "../../framework/simula
 
 const ACK_RANGE_COUNT_AT = 12;
 
-t.test("an acknowledgement rides on return traffic, or is sent by itself", async (t) => {
+t.test("an acknowledgment is piggybacked on return traffic, or sent by itself", async (t) => {
   const world = new LossyWorld(1);
   const { a, b } = world.pair();
   world.run(200);
@@ -89,7 +89,7 @@ t.test("the wait at an overloaded peer does not count as a round trip", async (t
   t.match(a.endpoint.stats(a.link), { queuedBytes: 0, rttMs });
 });
 
-t.test("an unanswered keep-alive is repeated slowly, and its link ends as soon as a busy one", async (t) => {
+t.test("an unanswered keep-alive is retried slowly, but times out as fast as a busy link", async (t) => {
   const world = new LossyWorld(1);
   const { a } = world.pair();
   world.run(200);
@@ -136,7 +136,7 @@ t.test("a thousand idle links cost a few keep-alives and no other packet", async
   t.same([hub.downs, spoke.downs], [[], []]);
 });
 
-t.test("datagrams beyond the queue push out the oldest, too long ones are counted", async (t) => {
+t.test("a full queue evicts the oldest datagrams, and oversized ones are counted", async (t) => {
   const world = new LossyWorld(1);
   const { a, b } = world.pair();
   for (let index = 0; index < 100; index++) a.endpoint.sendDatagram(a.link, numbered(index, 20));
@@ -192,7 +192,7 @@ t.test("after a blackout with everything in flight the link recovers by probes",
   t.same(a.downs, []);
 });
 
-t.test("packets that measure a path are of the safe size, arrive, and deliver nothing", async (t) => {
+t.test("path probes have the safe size, arrive, and deliver no message", async (t) => {
   const world = new LossyWorld(1);
   const { a, b } = world.pair();
   world.run(200);
@@ -223,7 +223,7 @@ t.test("a path that loses only large packets is detected by their count", async 
   t.equal(a.endpoint.stats(a.link)?.largeLost, 0);
 });
 
-t.test("a round trip longer than the wait for a probe is learned all the same", async (t) => {
+t.test("a round trip longer than the probe timeout is still measured", async (t) => {
   const world = new LossyWorld(1);
   world.faults = { loss: 0, duplicate: 0, delayMs: [300, 300] };
   const { a, b } = world.pair();
@@ -248,7 +248,7 @@ function inFlightMax(world: LossyWorld, a: Host, durationMs: number): number {
   return most;
 }
 
-t.test("a window starts over when nothing arrived for long, and only then", async (t) => {
+t.test("the congestion window is reset only after nothing has arrived for a long time", async (t) => {
   for (const [blackoutMs, isOver] of [
     [30, false],
     [600, true],
@@ -304,7 +304,7 @@ t.test("prompt messages overtake background ones, which never fill the windows",
   }
 });
 
-t.test("a stream of prompt messages leaves the background a part", async (t) => {
+t.test("a stream of prompt messages does not starve background ones", async (t) => {
   const world = new LossyWorld(1);
   world.faults = { loss: 0, duplicate: 0, delayMs: [1, 1] };
   const { a, b } = world.pair();
@@ -320,7 +320,7 @@ t.test("a stream of prompt messages leaves the background a part", async (t) => 
   t.ok(b.payloads.length >= 6 * 93, `${b.payloads.length} before it`);
 });
 
-t.test("packets grow with the path, and a link ends that has become too small for them", async (t) => {
+t.test("packets grow to the path MTU, and the link ends if the MTU drops below their size", async (t) => {
   const world = new LossyWorld(1);
   let carriedBytes = 1452;
   world.filter = (_from, _to, datagram) => datagram.length <= carriedBytes;
@@ -375,7 +375,7 @@ t.test("requests sent one at a time take two packets each, and one acknowledgeme
   t.equal(world.transmitted - before, 201);
 });
 
-t.test("the largest datagram of one side binds both", async (t) => {
+t.test("one side's maximum datagram size applies to both", async (t) => {
   const world = new LossyWorld(1);
   const a = world.host({ isSameHost: () => true });
   const b = world.host({ isSameHost: () => true, datagramBytesMax: 1300 });

@@ -35,7 +35,7 @@ function sendChunk(from: Host): void {
   from.endpoint.sendMessage(from.link, chunk, undefined, "background");
 }
 
-t.test("over a path that loses every fifth packet consensus goes on, beside a snapshot too", async (t) => {
+t.test("consensus continues at 20 % packet loss, even during a snapshot transfer", async (t) => {
   for (const chunks of [0, 4]) {
     const world = new LossyWorld(1);
     const { a, b } = world.pair();
@@ -76,7 +76,7 @@ function transfer(world: LossyWorld, { a, b }: { a: Host; b: Host }, seconds: nu
   return (b.payloads.length * CHUNK_BYTES) / 1024 / seconds;
 }
 
-t.test("losses by chance leave a snapshot most of its speed", async (t) => {
+t.test("a snapshot transfer keeps most of its throughput under random loss", async (t) => {
   const world = new LossyWorld(1);
   world.faults = { loss: 0.05, duplicate: 0, delayMs: [50, 50] };
   const pair = world.pair();
@@ -139,7 +139,7 @@ for (const [state, idleMs, busyMs] of [
     t.ok(b.payloads.length > 0.8 * IN_FLIGHT * ROUND_TRIPS, `${b.payloads.length} messages`);
   });
 
-t.test("a queue too short to show by round trips is found by what it lets through", async (t) => {
+t.test("a queue that is too short to affect the RTT is detected by its delivery rate", async (t) => {
   const world = new LossyWorld(1);
   world.faults = { loss: 0, duplicate: 0, delayMs: [10, 10] };
   const pair = world.pair();
@@ -160,7 +160,7 @@ t.test("a queue too short to show by round trips is found by what it lets throug
   t.ok(dropped / sent < 0.05, `${dropped} of ${sent} lost`);
 });
 
-t.test("at 20 % loss a leader hears an answer to its heartbeats within every time-out", async (t) => {
+t.test("at 20 % loss a leader gets a heartbeat reply within every timeout", async (t) => {
   const world = new LossyWorld(1);
   const { a, b } = world.pair();
   // The handshake's own ping ends first. Its loss would count until later packets were acknowledged, and none are.

@@ -112,7 +112,7 @@ t.test(
   },
 );
 
-t.test("a link ends if it hears its peer, which gets only the small packets", async (t) => {
+t.test("a link ends if it receives from its peer but only its small packets get through", async (t) => {
   const { world, a, b } = roamingWorld();
   world.filter = (from, _to, { length }) => from.port === a.address.port || length <= 600;
   b.endpoint.sendMessage(b.link, numbered(0, 1000));
@@ -126,7 +126,7 @@ t.test("a link ends if it hears its peer, which gets only the small packets", as
 });
 
 t.test(
-  "an old or a forged packet from elsewhere moves nothing, and members stay where they are",
+  "an old or forged packet from another address does not migrate a link, and members never roam",
   async (t) => {
     for (const open of [encrypted(PRINCIPAL), encrypted(MEMBER)]) {
       const { world, a, b } = roamingWorld(open);

@@ -12,7 +12,7 @@ import { fc } from "../../framework/fast-check.ts";
 import { reply, request } from "../../framework/fixtures/arbitraries.ts";
 import { survivesDamage } from "../../framework/fixtures/hostile-bytes.ts";
 
-t.test("every request comes back as it was sent", async (t) => {
+t.test("every request round-trips", async (t) => {
   const seen = new Set<string>();
   fc.assert(
     fc.property(request, (request) => {
@@ -26,7 +26,7 @@ t.test("every request comes back as it was sent", async (t) => {
   t.equal(seen.size, Object.keys(REQUESTS).length);
 });
 
-t.test("every reply comes back as it was sent", async (t) => {
+t.test("every reply round-trips", async (t) => {
   const seen = new Set<string>();
   fc.assert(
     fc.property(reply, (reply) => {
@@ -40,7 +40,7 @@ t.test("every reply comes back as it was sent", async (t) => {
   t.equal(seen.size, 20);
 });
 
-t.test("damaged requests and replies are refused, not thrown over", async (t) => {
+t.test("corrupt requests and replies are refused without throwing", async (t) => {
   survivesDamage(t, decodeRequest, fc.sample(request, { numRuns: 300 }).map(encodeRequest));
   survivesDamage(t, decodeReply, fc.sample(reply, { numRuns: 300 }).map(encodeReply));
 });

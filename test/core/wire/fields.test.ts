@@ -18,7 +18,7 @@ const INFINITE = Number.POSITIVE_INFINITY;
 const EDGES = [-1, 0, 0.5, 1, 1025, 65_535, 65_536, 2 ** 53 - 1, 2 ** 53, Number.NaN, INFINITE, -INFINITE];
 
 for (const [title, check, taken] of TAKEN) {
-  t.test(`${title} takes its own numbers and no others`, async (t) => {
+  t.test(`${title} accepts only the numbers in its range`, async (t) => {
     for (const value of EDGES) {
       if (taken.includes(value)) t.equal(check(value, "it"), value);
       else t.throws(() => check(value, "it"), fields.MalformedError, `${value}`);
@@ -26,7 +26,7 @@ for (const [title, check, taken] of TAKEN) {
   });
 }
 
-t.test("a minus zero becomes zero", async (t) => {
+t.test("negative zero becomes zero", async (t) => {
   for (const check of [fields.slotField, fields.countField, fields.amountField, fields.ballotField]) {
     t.ok(Object.is(check(-0, "it"), 0));
   }

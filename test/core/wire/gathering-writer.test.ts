@@ -57,7 +57,7 @@ t.test("messages around a long one are right, whether or not they fit its margin
   t.same(differing, []);
 });
 
-t.test("a write's value is copied once on its way into a request, and once more for a repeat", async (t) => {
+t.test("a write's value is copied once into a request, and once more for a retry", async (t) => {
   const identity = { client: new Uint8Array(16), sequence: 9, acknowledged: 8, deadlineMs: 1e12 };
   const key = BYTES.subarray(0, 60);
   const put = { kind: "put", key, value: BYTES, previous: false } as const;

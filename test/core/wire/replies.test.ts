@@ -6,7 +6,7 @@ import type { Reply, ReplyBody } from "../../../src/core/wire/reply-messages.ts"
 
 const KEY = Uint8Array.of(1);
 
-t.test("every error code comes through", async (t) => {
+t.test("every error code round-trips", async (t) => {
   const codes: readonly ErrorCode[] = [
     "bad_request",
     "overloaded",
@@ -23,7 +23,7 @@ t.test("every error code comes through", async (t) => {
   }
 });
 
-t.test("an empty value and no record are two things", async (t) => {
+t.test("an empty value is distinct from a missing record", async (t) => {
   const record = { value: new Uint8Array(0), createRevision: 1, modRevision: 1, version: 1, leaseId: 0 };
   for (const body of [
     { kind: "record", record },
@@ -33,7 +33,7 @@ t.test("an empty value and no record are two things", async (t) => {
   }
 });
 
-t.test("a reply that no node writes is refused with a reason", async (t) => {
+t.test("an invalid reply is refused with a reason", async (t) => {
   const record = { value: KEY, createRevision: 2, modRevision: 2, version: 1, leaseId: 0 };
   const failure = { code: "expired", outcome: "unknown", retryable: false, message: "" } as const;
   const bad: readonly [Reply, RegExp][] = [

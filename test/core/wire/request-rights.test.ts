@@ -3,7 +3,7 @@ import { EMPTY_BYTES } from "../../../src/core/base/bytes.ts";
 import type { Request } from "../../../src/core/wire/request-messages.ts";
 import { forbiddenRequest } from "../../../src/core/wire/request-rights.ts";
 
-t.test("a backup may ask all that a poll of the members asks, but a writer may not", async (t) => {
+t.test("the backup role may request metrics and members, but the read-write role may not", async (t) => {
   const requests: readonly Request[] = [
     { kind: "measure", id: 1 },
     { kind: "members", id: 1, timeoutMs: 1 },

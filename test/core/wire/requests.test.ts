@@ -15,7 +15,7 @@ const PONG: Reply = {
   servedBy: "n1",
 };
 
-t.test("a request that no client writes is refused with a reason", async (t) => {
+t.test("an invalid request is refused with a reason", async (t) => {
   const get = { kind: "get", id: 1, timeoutMs: 1, key: KEY, consistency: LINEARIZABLE } as const;
   const bounds = { start: KEY, end: undefined, limit: 1, bytesMax: 1, keysOnly: false };
   const range = { ...bounds, kind: "range", id: 1, timeoutMs: 1, consistency: LINEARIZABLE } as const;
@@ -48,7 +48,7 @@ t.test("a request that no client writes is refused with a reason", async (t) => 
   t.match(decodeRequest(encodeReply(PONG)), /not a request/);
 });
 
-t.test("an interval without an end and one with an empty end are two things", async (t) => {
+t.test("an open-ended interval is distinct from one with an empty end", async (t) => {
   const bounds = { start: KEY, limit: 1, bytesMax: 1, keysOnly: false, consistency: LINEARIZABLE };
   for (const end of [undefined, new Uint8Array(0)]) {
     const request: Request = { ...bounds, kind: "range", id: 1, timeoutMs: 1, end };

@@ -32,7 +32,7 @@ const VALUE_BYTES = [5, 100, 5000];
 
 /** The contract of every storage for reads of the past. */
 export function pastContract(t: Test, make: MakeStorage): void {
-  t.test("every revision from the compacted one on is whole, whatever is flushed and trimmed", async (t) => {
+  t.test("every revision from the compacted one on is intact after any flushes and trims", async (t) => {
     const subject = await make(t);
     const storage = await subject.open();
     await learn(storage, 200);

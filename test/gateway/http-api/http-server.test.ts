@@ -27,7 +27,7 @@ t.test("the table of routes names each method of a path once", async (t) => {
   t.same(allowedMethods(routes, "/kv"), []);
 });
 
-t.test("without a leader a change is not applied, and the answer says when to try again", async (t) => {
+t.test("without a leader a write is not applied, and the response says when to retry", async (t) => {
   const { ask, world } = simulatedGateway(t);
   world.leader = undefined;
   t.match(await ask("POST /kv/set?key=a&value=1&timeout=200ms"), {
@@ -37,7 +37,7 @@ t.test("without a leader a change is not applied, and the answer says when to tr
   });
 });
 
-t.test("a change whose answer never came is a 504 with the id to repeat it by", async (t) => {
+t.test("an unanswered write returns 504 with the request id for a retry", async (t) => {
   const { ask, nodes, world } = simulatedGateway(t);
   for (const node of nodes)
     node.intercept = (request) => (request.kind === "mutate" ? "execute-and-drop" : undefined);
@@ -63,7 +63,7 @@ t.test(
   },
 );
 
-t.test("a principal is asked about every key that a request touches", async (t) => {
+t.test("a principal's permissions are checked for every key that a request touches", async (t) => {
   const rights = { id: "p", role: "read-write", prefix: Buffer.from("a") } as const;
   const principal = { ...ANONYMOUS, id: "p", rights };
   const accepted: Authentication = { kind: "accepted", principal };
@@ -75,7 +75,7 @@ t.test("a principal is asked about every key that a request touches", async (t) 
   t.equal(world.revision, 0);
 });
 
-t.test("a page of another site can make a browser change nothing", async (t) => {
+t.test("a cross-site page cannot make a browser change anything", async (t) => {
   const { ask, world } = simulatedGateway(t);
   const post = async (origin: string) =>
     (await ask("POST /kv/set?key=a&value=1", { headers: { host: "localhost:7480", origin } })).status;
@@ -144,7 +144,7 @@ t.test("a header that changes what a write means is obeyed or refused, never ign
   t.equal(world.revision, 0);
 });
 
-t.test("no cache may answer a read without asking", async (t) => {
+t.test("caches must revalidate every read", async (t) => {
   const { ask } = simulatedGateway(t);
   await ask("PUT /v1/kv/a", { body: "1" });
   for (const path of ["/v1/kv/a", "/v1/kv/none", "/kv/get?key=a", "/v1/kv?prefix=a", "/v1/locks/a"])

@@ -40,7 +40,7 @@ async function saved(source: KeyedCluster, changed = {}): Promise<(cluster: Keye
     });
 }
 
-t.test("a client goes on with a restored cluster, and learns what it has lost", async (t) => {
+t.test("a client continues with a restored cluster, and learns what it has lost", async (t) => {
   const cluster = new KeyedCluster();
   const { admin } = cluster;
   await cluster.ended(admin.put("s/1", "saved"));

@@ -25,7 +25,7 @@ const ETCD = `{"header":{"revision":4},"kvs":[{"key":"YQ==","create_revision":2,
 const RECORD = '{"key":"mode","value":"true","create_revision":2,"mod_revision":2,"version":1}';
 const CONSUL = '[\n\t{\n\t\t"key": "a",\n\t\t"flags": 0,\n\t\t"value": "MQ=="\n\t}\n]\n';
 
-t.test("a text is known by its beginning, and read as it is meant", async (t) => {
+t.test("the input format is detected from its beginning, and parsed accordingly", async (t) => {
   for (const [format, text, found] of [
     ["jsonl", '{"key":"a","value":"1"}\n\n{"key":"b","value":"2"}\n', ["a=1", "b=2"]],
     ["json", '[\n  {"key":"a","value":"1"}\n]\n', ["a=1"]],
@@ -130,13 +130,13 @@ t.test("ambiguous input is refused with its position and advice", async (t) => {
   }
 });
 
-t.test("a format can be insisted on", async (t) => {
+t.test("a format can be forced", async (t) => {
   t.same((await read('[{"key":"a","value":"MQ=="}]', "consul")).found, ["a=1"]);
   t.same((await read('"a","1\\n"\n', "redis")).found, ["a=1\n"]);
   await t.rejects(read("a,1\n", "jsonl"), /line 1 is not JSON/);
 });
 
-t.test("what is dropped, made permanent or read differently by a shell is told", async (t) => {
+t.test("anything dropped, made permanent or read differently by a shell causes a warning", async (t) => {
   for (const [text, found, says] of [
     ['[{"Key":"a","Flags":7,"Value":"MQ=="}]', ["a=1"], /^entry 1: Consul's flags are not/],
     [

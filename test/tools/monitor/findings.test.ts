@@ -40,12 +40,12 @@ function members(...different: readonly (Partial<NodeStatus> | undefined)[]): re
 
 const path = (name: string, rest: object = {}) => ({ name, up: true, rttMs: 1, loss: 0, ...rest });
 
-t.test("a cluster that is well has no finding", async (t) => {
+t.test("a healthy cluster has no problems", async (t) => {
   t.same(diagnose(members()), []);
   t.same(diagnose(members({ peers: [path("n2"), path("n3")] }, { peers: [path("n1", { rttMs: 900 })] })), []);
 });
 
-t.test("each thing that is wrong is found where it is, the worst first", async (t) => {
+t.test("each problem is reported with its subject, the most severe first", async (t) => {
   const slot = (value: number) => value as NodeStatus["chosen"];
   const cases: readonly [string, readonly PolledMember[], object][] = [
     [

@@ -28,11 +28,11 @@ const metrics = (of: Readonly<Record<string, number>>): Partial<NodeMeasures> =>
   figures: new Map(Object.entries(of)),
 });
 
-t.test("an old snapshot is no finding while the next one waits on purpose", async (t) => {
+t.test("an old snapshot is not reported while the next one is deliberately delayed", async (t) => {
   t.same(found(metrics({ snapshot_slot: 5_000, snapshot_paused: 1 }), { stateDurable: slot(30_000) }), []);
 });
 
-t.test("an unmended engine is a warning, and an older release gets the advice to upgrade", async (t) => {
+t.test("an unpatched engine is a warning, and an older release gets the advice to upgrade", async (t) => {
   t.same(found(metrics({ engine_mended: 1 })), []);
   t.match(found(metrics({ engine_mended: 0 })), [{ severity: "warning", remedy: /compiler/ }]);
   t.match(found({}, { version: "0.6.0" }), [{ severity: "advice", remedy: /upgrade/ }]);
@@ -55,7 +55,7 @@ t.test("an etcd listener without TLS is a warning, unless it is on loopback", as
   t.same(found(listener("on for loopback")), []);
 });
 
-t.test("a healthy node has no finding, nor has one without measurements", async (t) => {
+t.test("no problem is reported for a healthy node, or for one without metrics", async (t) => {
   const ample = { disk_free_bytes: 900, disk_reserve_bytes: 100, snapshot_slot: 50_000, loop_delay_ms: 20 };
   const even = { receive_buffer_bytes: 4, receive_buffer_wanted_bytes: 4 };
   const status = { chosen: slot(60_000), firstKept: slot(40_000), stateDurable: slot(59_000) };
@@ -70,7 +70,7 @@ t.test("a healthy node has no finding, nor has one without measurements", async 
   );
 });
 
-t.test("each metric that is wrong is a finding with its evidence", async (t) => {
+t.test("each abnormal metric is reported with its evidence", async (t) => {
   const cases: readonly [Partial<NodeMeasures>, Partial<NodeStatus>, object][] = [
     [
       commits(100, 2, 90),
@@ -169,7 +169,7 @@ t.test("a client certificate in use is reported with its name, 30 days before it
   t.same(evidence(5), ['the certificate of its client "api" expires in 5 days']);
 });
 
-t.test("a node's certificate is reported 30 days before it expires, and its authority's 90", async (t) => {
+t.test("certificate expiry is reported 30 days ahead for a node, and 90 days for its CA", async (t) => {
   const dayMs = 24 * 3_600_000;
   const evidence = (nodeDays: number, authorityDays: number) =>
     found({
@@ -187,34 +187,29 @@ t.test("a node's certificate is reported 30 days before it expires, and its auth
   ]);
 });
 
-t.test(
-  "a directory that is largely unused is advice, and a warning if the node cannot defragment it",
-  async (t) => {
-    const sizes = { disk_files_bytes: 4 * GIB, disk_unused_bytes: 3 * GIB };
-    t.same(found(metrics({ ...sizes, disk_unused_bytes: GIB })), []);
-    t.match(found(metrics(sizes)), [
-      { severity: "advice", evidence: /^3.0G of the 4.0G/, remedy: /compact/ },
-    ]);
-    t.match(
-      found(
-        metrics({
-          ...sizes,
-          ...Object.fromEntries(
-            defragmentMetrics({
-              phase: "idle",
-              copiedBytes: 0,
-              totalBytes: 0,
-              neededBytes: GIB,
-              isDamaged: false,
-              isLimited: false,
-            }),
-          ),
-        }),
-      ),
-      [{ severity: "warning", consequence: /1.0G/ }],
-    );
-  },
-);
+t.test("a largely unused directory gets advice, or a warning if the node cannot defragment it", async (t) => {
+  const sizes = { disk_files_bytes: 4 * GIB, disk_unused_bytes: 3 * GIB };
+  t.same(found(metrics({ ...sizes, disk_unused_bytes: GIB })), []);
+  t.match(found(metrics(sizes)), [{ severity: "advice", evidence: /^3.0G of the 4.0G/, remedy: /compact/ }]);
+  t.match(
+    found(
+      metrics({
+        ...sizes,
+        ...Object.fromEntries(
+          defragmentMetrics({
+            phase: "idle",
+            copiedBytes: 0,
+            totalBytes: 0,
+            neededBytes: GIB,
+            isDamaged: false,
+            isLimited: false,
+          }),
+        ),
+      }),
+    ),
+    [{ severity: "warning", consequence: /1.0G/ }],
+  );
+});
 
 t.test("a disk that is too small for a copy of the state is a warning", async (t) => {
   const withFree = (bytes: number) =>

@@ -25,7 +25,7 @@ function upgrade(clusterVersion: ClusterVersion, ...releases: (string | undefine
   return upgradeOf(members as PolledMember[]);
 }
 
-t.test("a node can go back while a member is ahead of the cluster's rules", async (t) => {
+t.test("a downgrade is possible while a member runs a release newer than the cluster version", async (t) => {
   t.strictSame(upgrade(CLUSTER_0_5, "0.5.0", "0.5.0").downgrade, { kind: "none" });
   t.strictSame(upgrade(CLUSTER_0_5, "0.5.0", "0.6.0").downgrade, { kind: "open", release: "0.5.0" });
   t.strictSame(upgrade(CLUSTER_0_5, "0.6.0", "0.6.0").downgrade, { kind: "open", release: "0.5.0" });
@@ -33,13 +33,13 @@ t.test("a node can go back while a member is ahead of the cluster's rules", asyn
 });
 
 t.test(
-  "an upgraded node of an older cluster can go back only to the release that reads its directory",
+  "an upgraded node of an older cluster can be downgraded only to a release that reads its directory",
   async (t) => {
     t.strictSame(upgrade(CLUSTER_0_4, "0.4.0", "0.6.0").downgrade, { kind: "open", release: "0.5.0" });
   },
 );
 
-t.test("the way back reaches to the oldest release that has the cluster's rules", async (t) => {
+t.test("a downgrade can reach the oldest release that supports the cluster version", async (t) => {
   t.strictSame(upgrade(CLUSTER_0_6, "0.7.0", "0.8.0").downgrade, { kind: "open", release: "0.6.0" });
   t.strictSame(upgrade(CLUSTER_0_5, "0.7.0", "0.7.0").downgrade, { kind: "open", release: "0.5.0" });
 });
@@ -53,7 +53,7 @@ t.test("an upgrade that keeps the cluster version is complete once every member 
   t.ok(isUnderway(upgrade(CLUSTER_0_9, "0.12.0", "0.12.0")));
 });
 
-t.test("nothing is promised of a release that this one does not know", async (t) => {
+t.test("no downgrade is promised for an unknown release", async (t) => {
   const seen = upgrade(CLUSTER_0_6, "0.100.0", undefined, "0.6.0", "0.100.0");
   t.strictSame(seen.downgrade, { kind: "unknown" });
   t.equal(downgradeText(seen), "only the kvadm of 0.100.0 can determine whether a node can be downgraded");
@@ -61,7 +61,7 @@ t.test("nothing is promised of a release that this one does not know", async (t)
   t.strictSame(seen.silent, ["n2"]);
 });
 
-t.test("a member that went back after the finish is named", async (t) => {
+t.test("a member that was downgraded after the upgrade was finished is reported", async (t) => {
   t.strictSame(refusedMembers(upgrade(CLUSTER_0_6, "0.6.0", "0.5.0", "0.6.1")), ["n2"]);
   t.strictSame(refusedMembers(upgrade(CLUSTER_0_5, "0.6.0", "0.5.0")), []);
 });

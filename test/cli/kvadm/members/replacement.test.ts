@@ -40,7 +40,7 @@ t.test("an older member cannot be the replacement of a newer one", async (t) => 
   t.equal(halfDone(viewOf(FIVE), { old: "n5", fresh: "n4" }), "impossible");
 });
 
-t.test("members as a replacement leaves them halfway are taken for that", async (t) => {
+t.test("a half-finished replacement is recognized from the membership", async (t) => {
   const joined = withLearner(INITIAL_MEMBERS, joining(4), "joining");
   t.equal(halfDone(viewOf(joined), { old: "n1", fresh: "n4" }), "likely", "it has no vote yet");
   t.equal(halfDone(viewOf(FOUR), { old: "n1", fresh: "n4" }), "likely");
@@ -51,7 +51,7 @@ t.test("members as a replacement leaves them halfway are taken for that", async 
   );
 });
 
-t.test("members of a cluster that has grown may be something else", async (t) => {
+t.test("a half-finished replacement is uncertain if the cluster has grown", async (t) => {
   t.equal(halfDone(viewOf(FIVE), { old: "n1", fresh: "n5" }), "doubtful", "an odd number votes");
   t.equal(halfDone(viewOf(grown(FIVE, 6)), { old: "n1", fresh: "n5" }), "doubtful", "n6 came later");
 });
@@ -93,7 +93,7 @@ t.test("the old node is removed only from a membership in which the new one vote
   t.ok(await stepIn(without(FIVE, nodeId(2))), "n5 has replaced n2");
 });
 
-t.test("a name is known never to have been a member's only if all former members are known", async (t) => {
+t.test("a name is ruled out as a former member only if all former members are known", async (t) => {
   const verdict = (membership: Membership, name: string, ...details: string[]) => {
     const audit = async () => ({ entries: details.map((detail) => ({ detail })) }) as unknown as AuditPage;
     return wasMember({ audit }, viewOf(membership), name);

@@ -35,7 +35,7 @@ async function fill(prefix: string, count: number): Promise<void> {
   t.equal((await kvcli("mput", ...entries)).status, 0);
 }
 
-t.test("a put or del whose condition does not hold is status 1 and says what stands there", async (t) => {
+t.test("a put or del whose condition fails exits with 1 and reports the conflict", async (t) => {
   const { revision } = await json("put", "cond", "1", "--if-absent");
   t.match(await kvcli("put", "cond", "2", "--if-absent"), {
     status: 1,
@@ -180,7 +180,7 @@ t.test("incr, append, cas and rmw change a value at the server", async (t) => {
   t.throws(() => numberOf("0x10"), /64-bit integer/);
 });
 
-t.test("txn does one of two lists, and its status says which", async (t) => {
+t.test("txn runs one of two branches, and its exit code says which", async (t) => {
   const text = "if absent(t/a) then put t/a 1; put t/b 2 else get t/a; del t/c; del --prefix t/x";
   t.match(await kvcli("txn", text), {
     status: 0,
@@ -209,7 +209,7 @@ t.test("txn does one of two lists, and its status says which", async (t) => {
   t.match(await kvcli("txn"), { status: 2 });
 });
 
-t.test("the same request id changes once", async (t) => {
+t.test("a repeated request id is applied once", async (t) => {
   const id = `${"ef".repeat(16)}:1:${Date.now() + 60_000}`;
   t.equal((await kvcli("incr", "rid", "5", "--request-id", id)).stdout, "5\n");
   t.equal((await kvcli("incr", "rid", "5", "--request-id", id)).stdout, "5\n");
@@ -220,7 +220,7 @@ t.test("the same request id changes once", async (t) => {
   );
 });
 
-t.test("each verb shows how it is used", async (t) => {
+t.test("each command prints its usage", async (t) => {
   t.ok(Object.keys(RANGE_OPTIONS).every((name) => name in (delCommand.options ?? {})));
   for (const command of [mputCommand, txnCommand, delCommand])
     t.match((await kvcli(nameOf(command), "--help")).stdout, /Examples:\n +\S/, command.usage);

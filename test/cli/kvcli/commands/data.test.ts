@@ -13,7 +13,7 @@ const dir = tempDirectory(t);
 const cluster = await sharedCluster(1);
 const { kvadm, kvcli } = cluster;
 
-t.test("put, get and del answer as people and scripts expect", async (t) => {
+t.test("put, get and del print the expected output for people and scripts", async (t) => {
   t.match(await kvcli("put", "app/cfg", "on"), { status: 0, stdout: /^app\/cfg {2}rev=\d+ {2}version=1\n$/ });
   t.same(await kvcli("get", "app/cfg"), { status: 0, stdout: "on", stderr: "" }, "exact bytes");
   t.match(JSON.parse((await kvcli("get", "app/cfg", "-o", "json")).stdout), {
@@ -37,7 +37,7 @@ t.test("two names are two keys, never a range", async (t) => {
   t.match(await kvcli("del", "a", "b", "--request-id", `${"0".repeat(32)}:1:2`), { status: 2 });
 });
 
-t.test("any byte can be in a key or a value, and JSON says so", async (t) => {
+t.test("keys and values may contain any byte, and JSON output indicates the encoding", async (t) => {
   const file = join(dir, "value");
   const value = Buffer.from([0, 255, 10, 128]);
   writeFileSync(file, value);
@@ -64,7 +64,7 @@ t.test("ls pages through more keys than one page holds, and stops at its limit",
   t.match(await kvcli("ls", "--limit", "0"), { status: 2 });
 });
 
-t.test("the same request id puts once", async (t) => {
+t.test("a put with a repeated request id is applied once", async (t) => {
   const deadline = Number(JSON.parse((await kvadm("status", "-o", "json")).stdout).nodes[0].time_ms) + 60_000;
   const id = `${"cd".repeat(16)}:1:${deadline}`;
   const first = await kvcli("put", "once", "1", "--request-id", id);
@@ -73,7 +73,7 @@ t.test("the same request id puts once", async (t) => {
   t.match(await kvcli("put", "once", "2", "--request-id", id), { status: 4 }, "another payload is refused");
 });
 
-t.test("kvadm names the leader and its ballot, and recognises a node that does not lead", async (t) => {
+t.test("kvadm reports the leader and its ballot, and recognizes a follower", async (t) => {
   const leader = JSON.parse((await kvadm("leader", "-o", "json")).stdout);
   t.match(leader, { node: "n1", endpoint: cluster.endpoints()[0], ballot: /^\d+\.1$/ });
   t.match(await kvadm("is-leader", "n1", "-q"), { status: 0, stdout: "" });
@@ -84,7 +84,7 @@ t.test("kvadm names the leader and its ballot, and recognises a node that does n
   t.equal((await kvcli("put", "q", "1", "-q")).stdout, "");
 });
 
-t.test("an endpoint without a node gives status 3: not applied", async (t) => {
+t.test("an endpoint without a node gives exit code 3: not applied", async (t) => {
   const nowhere = ["-E", "127.0.0.1:9", "--timeout", "300ms"];
   t.match(await kvcli("put", "a", "1", ...nowhere), { status: 3, stderr: /is kvd running there\?/ });
   t.match(await kvcli("get", "a", "-E", "nonsense:x"), { status: 2 });
@@ -97,7 +97,7 @@ t.test("a malformed request id is refused before anything is sent", async (t) =>
   });
 });
 
-t.test("every verb shows how it is used", async (t) => {
+t.test("every command prints its usage", async (t) => {
   for (const command of [putCommand, delCommand, lsCommand, leaderCommand, failoverCommand]) {
     t.ok((command.examples ?? []).length > 0, command.usage);
   }

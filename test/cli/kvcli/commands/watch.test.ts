@@ -51,7 +51,7 @@ t.test("changes are printed from a revision on, one per line", async (t) => {
   t.equal(value.stdout, "one\n");
 });
 
-t.test("a watch hears of what happens after it began", async (t) => {
+t.test("a watch receives changes made after it started", async (t) => {
   const { terminal, status } = start(["watch", "live", "--once", "--progress"]);
   while (!terminal.stdout.includes("progress")) await new Promise(setImmediate);
   await kvcli("put", "live", "1");
@@ -73,7 +73,7 @@ t.test("a command is run for each change, and its failure ends the watch", async
   t.match(quiet.stderr, /was terminated by SIGKILL/);
 });
 
-t.test("a file is kept as a value is, from the beginning, and a delete leaves it", async (t) => {
+t.test("--write mirrors a value to a file from the start, and a delete keeps the file", async (t) => {
   const file = join(dir, "app.cfg");
   const link = join(dir, "link.cfg");
   writeFileSync(file, "old", { mode: 0o640 });
@@ -139,7 +139,7 @@ t.test("current values come first, then each change once", async (t) => {
   });
 });
 
-t.test("a watch and an observer end when their time is up", async (t) => {
+t.test("a watch and an observer end at their timeout", async (t) => {
   const [watch, once, observer] = await Promise.all([
     kvcli("watch", "--prefix", "", "--progress", "--timeout", "2s"),
     kvcli("watch", "unchanged", "--once", "--timeout", "2s"),
@@ -150,7 +150,7 @@ t.test("a watch and an observer end when their time is up", async (t) => {
   t.match(observer, { status: 0, stdout: "nobody\n", stderr: "" });
 });
 
-t.test("a watch from a revision that is not reached says so", async (t) => {
+t.test("a watch from a future revision says so", async (t) => {
   const at = await currentRevision();
   const [ahead, next] = await Promise.all(
     [at + 2, at + 1].map((from) => kvcli("watch", "mark", "--from", `${from}`, "--timeout", "2s")),
@@ -159,7 +159,7 @@ t.test("a watch from a revision that is not reached says so", async (t) => {
   t.match(next, { status: 0, stderr: "" });
 });
 
-t.test("a line that is cancelled before its command began ends it at once", async (t) => {
+t.test("a session command that is canceled before it starts exits immediately", async (t) => {
   const clients = new SharedClients();
   const lines = [
     ["watch", "a"],
@@ -185,14 +185,14 @@ t.test("a line that is cancelled before its command began ends it at once", asyn
   clients.close();
 });
 
-t.test("Ctrl-C ends a watch with status 130", async (t) => {
+t.test("Ctrl-C ends a watch with exit code 130", async (t) => {
   const { terminal, status } = start(["watch", "--prefix", "", "--progress"]);
   while (!terminal.stdout.includes("progress")) await new Promise(setImmediate);
   process.emit("SIGINT");
   t.equal(await status, 130);
 });
 
-t.test("within a session a watch ends with its own line", async (t) => {
+t.test("in a session, a watch ends when its command is interrupted", async (t) => {
   const clients = new SharedClients();
   const line = new AbortController();
   const { terminal } = start(["version"]);
@@ -210,7 +210,7 @@ t.test("within a session a watch ends with its own line", async (t) => {
   clients.close();
 });
 
-t.test("the past of a key is listed, and read", async (t) => {
+t.test("a key's history can be listed, and its old values read", async (t) => {
   for (const value of ["1", "2"]) await kvcli("put", "past", value);
   const revision = (await kvcli("del", "past", "-o", "json")).stdout;
   const { stdout } = await kvcli("history", "past");

@@ -4,7 +4,7 @@ import { ScriptReader } from "../../../../src/cli/kvcli/data/script-reader.ts";
 const readerOf = (text: string): ScriptReader => new ScriptReader(text, (message) => new Error(message));
 const word = (text: string): string => Buffer.from(readerOf(text).takeWord()).toString("latin1");
 
-t.test("a word is bare, or quoted either way", async (t) => {
+t.test("a word may be unquoted, single-quoted or double-quoted", async (t) => {
   t.equal(word("a=b(c) rest"), "a=b(c)");
   t.equal(word("a;b"), "a");
   t.equal(word("'a;\\n \"b'x"), 'a;\\n "b');

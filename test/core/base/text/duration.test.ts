@@ -3,7 +3,7 @@ import { durationMs } from "../../../../src/core/base/text/duration.ts";
 
 const HOUR_MS = 3_600_000;
 
-t.test("a duration is written as people write it, with its units", async (t) => {
+t.test("durations are parsed with human-readable units", async (t) => {
   for (const [text, ms] of [
     ["250ms", 250],
     ["1.5s", 1_500],

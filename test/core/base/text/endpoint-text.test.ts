@@ -1,7 +1,7 @@
 import t from "tap";
 import { formatEndpoint, parseEndpoint } from "../../../../src/core/base/text/endpoint-text.ts";
 
-t.test("an endpoint survives being printed and typed", async (t) => {
+t.test("an endpoint round-trips through its text form", async (t) => {
   for (const address of [
     { host: "127.0.0.1", port: 7400 },
     { host: "::1", port: 1 },

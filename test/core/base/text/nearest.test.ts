@@ -1,7 +1,7 @@
 import t from "tap";
 import { nearestName } from "../../../../src/core/base/text/nearest.ts";
 
-t.test("a slip of the finger finds the name that was meant", async (t) => {
+t.test("a typo gets the intended name as a suggestion", async (t) => {
   const names = ["endpoints", "timeout", "output", "limit"];
   t.equal(nearestName("timout", names), "timeout");
   t.equal(nearestName("tiemout", names), "timeout");

@@ -43,13 +43,13 @@ t.test("a point in time is an age, a local time of day, or a date and time", asy
     t.equal(meant(text), pointInTime, text);
 });
 
-t.test("a time of day is the last one that the clock has shown, also around summer time", async (t) => {
+t.test("a time of day means its most recent occurrence, even across daylight saving changes", async (t) => {
   t.equal(meant("2:30", "2031-10-26T01:00:00Z"), "2031-10-26T00:30:00.000Z", "the first of two");
   t.equal(meant("2:30", "2031-10-26T12:00:00Z"), "2031-10-26T01:30:00.000Z", "the second of two");
   t.equal(meant("2:30", "2031-03-30T12:00:00Z"), "2031-03-29T01:30:00.000Z", "the day has none");
 });
 
-t.test("any other text is no point in time", async (t) => {
+t.test("any other text is not a valid point in time", async (t) => {
   const impossible = ["24:00", "14:60", "2031-02-30", "2031-13-01", "2031-01-02T25:00", "9999999999999d"];
   for (const text of [
     "",
@@ -67,7 +67,7 @@ t.test("any other text is no point in time", async (t) => {
     t.equal(meant(text), undefined, text);
 });
 
-t.test("a local time that its day has twice, or never, is refused with both readings", async (t) => {
+t.test("an ambiguous or nonexistent local time is refused with both interpretations", async (t) => {
   const twice = /occurs twice.* 2031-10-26T02:30:00\+02:00 or 2031-10-26T02:30:00\+01:00$/;
   for (const text of ["2031-10-26 02:30", "yesterday 2:30", "Oct 26 02:30:00"])
     t.throws(() => meant(text, "2031-10-27T12:00:00Z"), twice, text);

@@ -35,7 +35,7 @@ t.test("ambiguous text is refused with its line and cause", async (t) => {
   t.throws(() => savedText(Buffer.from("\ufffd\xe9", "latin1")), { message: /0x/ });
 });
 
-t.test("pieces of any size give the same bytes as the whole", async (t) => {
+t.test("decoding in chunks of any size gives the same bytes as decoding all at once", async (t) => {
   for (const saved of [
     Buffer.from(`\ufeff${TEXT}`, "utf16le"),
     Buffer.from(`\ufeff${TEXT}`),
@@ -61,13 +61,13 @@ t.test("zero-width characters are dropped at the ends of lines only", async (t) 
   t.equal(savedText(Buffer.from('"\u2028\ufeff"')), '"\u2028\ufeff"');
 });
 
-t.test("a megabyte of spaces inside a text stays", async (t) => {
+t.test("a megabyte of spaces inside a text is preserved", async (t) => {
   // A quadratic search would not finish within the runner's limit.
   const text = `a${" ".repeat(2 ** 20)}b`;
   t.ok(withoutInvisibleEnds(` ${text} `) === text);
 });
 
-t.test("archives and spreadsheets are named", async (t) => {
+t.test("archives and spreadsheets are refused with an error that names the format", async (t) => {
   t.throws(() => savedText(Buffer.from("PK\x03\x04")), /save the sheet as CSV/);
   t.throws(() => savedText(Buffer.of(0x1f, 0x8b, 8, 0)), /gzip/);
   t.throws(() => savedText(Buffer.of(0, 0, 0xfe, 0xff)), /UTF-32/);

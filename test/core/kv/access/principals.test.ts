@@ -9,7 +9,7 @@ const ADA: Principal = {
   former: undefined,
 };
 
-t.test("only what was changed becomes a row, once, as it stands last", async (t) => {
+t.test("only changed principals produce rows, once each and with their final state", async (t) => {
   const principals = new Principals([{ id: "ada", principal: ADA }]);
   t.same(principals.takeRows(), [], "recovered rows are not changes");
   principals.set("zoe", ADA);

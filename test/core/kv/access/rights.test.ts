@@ -26,7 +26,7 @@ const interval = (start: string, end: string | undefined) => ({
   end: end === undefined ? undefined : text(end),
 });
 
-t.test("an interval is inside a prefix when all of it is, to its very ends", async (t) => {
+t.test("an interval is inside a prefix only if all of it is, including its bounds", async (t) => {
   const inside = [
     interval("app/", "app0"),
     interval("app/a", "app/b"),
@@ -50,7 +50,7 @@ t.test("an interval is inside a prefix when all of it is, to its very ends", asy
   for (const touch of outside) t.match(keyRefusal(SCOPED, touch), /only keys that start with 'app\/'/);
 });
 
-t.test("a prefix of the highest bytes has no end, and an interval in it needs none", async (t) => {
+t.test("a prefix of 0xff bytes has no upper bound, and an interval in it needs none", async (t) => {
   const high = { ...SCOPED, prefix: Uint8Array.of(0xff, 0xff) };
   t.equal(
     keyRefusal(high, { access: "read", start: Uint8Array.of(0xff, 0xff, 1), end: undefined }),
@@ -62,7 +62,7 @@ t.test("a prefix of the highest bytes has no end, and an interval in it needs no
   );
 });
 
-t.test("read-only reads, read-write writes, and an admin of all keys looks after the cluster", async (t) => {
+t.test("read-only reads, read-write writes, and an admin of all keys manages the cluster", async (t) => {
   const touch = keyAccess("write", text("a"));
   t.match(keyRefusal(rights("read-only"), touch), /ada is read-only.*role read-write/);
   t.equal(keyRefusal(rights("read-only"), { ...touch, access: "read" }), undefined);
@@ -140,7 +140,7 @@ t.test("only an admin of all keys may compact the history", async (t) => {
     t.match(operationRefusal(other, compact), /role admin/);
 });
 
-t.test("leases take the right to write, and are one's own when the keys are limited", async (t) => {
+t.test("leases need write permission, and a prefix-restricted principal can use only its own", async (t) => {
   const operations: Operation[] = [
     { kind: "lease-grant", leaseId: 0, ttlMs: 1000 },
     { kind: "lease-keep-alive", leaseId },

@@ -5,7 +5,7 @@ import { text } from "../../../framework/fixtures/test-state.ts";
 const SMALLEST = "-9223372036854775808";
 const LARGEST = "9223372036854775807";
 
-t.test("signed 64-bit integers in decimal text are read, and written as they were", async (t) => {
+t.test("signed 64-bit decimal integers round-trip", async (t) => {
   for (const written of ["0", "1", "-1", "42", "9007199254740993", SMALLEST, LARGEST]) {
     const number = parseDecimal(text(written));
     t.equal(number, BigInt(written));

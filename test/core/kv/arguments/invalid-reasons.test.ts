@@ -17,7 +17,7 @@ t.test("a key has 1 to 1,920 bytes, and a refusal names limit, actual size and s
   });
 });
 
-t.test("an interval may begin before every key, its bounds at most a byte longer than keys", async (t) => {
+t.test("an interval may start at the empty key, and its bounds may be 1 byte over the limit", async (t) => {
   t.equal(invalidIntervalReason(new Uint8Array(0), undefined), undefined);
   t.equal(
     invalidIntervalReason(new Uint8Array(1921), new Uint8Array(1921)),
@@ -28,7 +28,7 @@ t.test("an interval may begin before every key, its bounds at most a byte longer
   t.match(invalidIntervalReason(KEY, new Uint8Array(1922)), { code: "too_large", message: /end/ });
 });
 
-t.test("a range that ends before it starts is a mistake, an open one is not", async (t) => {
+t.test("a range that ends before it starts is invalid, but an open-ended one is valid", async (t) => {
   t.equal(invalidRangeReason({ start: new Uint8Array(0), end: undefined }), undefined);
   t.equal(invalidRangeReason({ start: Uint8Array.of(1), end: Uint8Array.of(1, 0) }), undefined);
   for (const end of [Uint8Array.of(1), Uint8Array.of(0), new Uint8Array(0)]) {

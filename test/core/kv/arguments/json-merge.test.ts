@@ -41,7 +41,7 @@ for (const [original, patch, result] of CASES) {
   });
 }
 
-t.test("where there is nothing, the patch without its nulls is the document", async (t) => {
+t.test("patching a missing document yields the patch without its nulls", async (t) => {
   t.equal(merged(undefined, '{"a":1,"b":null,"c":{"d":null}}'), '{"a":1,"c":{}}');
   t.equal(merged(undefined, "5"), "5");
 });
@@ -68,7 +68,7 @@ t.test(
   },
 );
 
-t.test("a document of many short and long members comes out whole", async (t) => {
+t.test("a document with many short and long members is merged intact", async (t) => {
   const members = (from: number, fill: string) =>
     Object.fromEntries(
       Array.from({ length: 3000 }, (_, at) => [`k${from + at}`, [{ [fill.repeat(at % 90)]: at }]]),

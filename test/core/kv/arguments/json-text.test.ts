@@ -10,7 +10,7 @@ function rewritten(document: string): string {
   return typeof json === "string" ? `no: ${json}` : Buffer.from(printJson(json)).toString();
 }
 
-t.test("a document comes out as it went in, without the blanks", async () => {
+t.test("a document round-trips, except for whitespace", async () => {
   fc.assert(
     fc.property(fc.json(), fc.nat(3), (document, indent) => {
       const compact = JSON.stringify(JSON.parse(document));
@@ -24,7 +24,7 @@ t.test("a document comes out as it went in, without the blanks", async () => {
   );
 });
 
-t.test("numbers keep every digit, names their order", async (t) => {
+t.test("numbers keep every digit, and members keep their order", async (t) => {
   for (const document of [
     "1e400",
     "-0.0",
@@ -39,7 +39,7 @@ t.test("numbers keep every digit, names their order", async (t) => {
   t.equal(rewritten('[ "a \\" b\\\\" , " " ]'), '["a \\" b\\\\"," "]', "blanks in strings stay");
 });
 
-t.test("it takes what JSON.parse takes, and nothing else", async () => {
+t.test("it accepts exactly what JSON.parse accepts", async () => {
   const pieces = fc.constantFrom(
     '"',
     "\\",
@@ -81,7 +81,7 @@ t.test("it takes what JSON.parse takes, and nothing else", async () => {
   );
 });
 
-t.test("depth and length do no harm", async (t) => {
+t.test("excessive nesting is refused, and long strings are accepted", async (t) => {
   t.equal(rewritten(`${"[".repeat(128)}1${"]".repeat(128)}`).length, 257);
   t.match(rewritten("[".repeat(100_000)), /nested deeper than 128/);
   t.match(rewritten('{"a":'.repeat(200)), /nested deeper/);

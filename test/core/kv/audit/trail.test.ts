@@ -32,7 +32,7 @@ t.test("the steps of a range delete are one entry, with the revision of the firs
   );
 });
 
-t.test("a flood pushes out only its own entries, and says how many", async (t) => {
+t.test("a flood evicts only its own entries, and their number is reported", async (t) => {
   const trail = new AuditTrail([]);
   trail.setLimit(100);
   trail.add(note("admin", "created app"));

@@ -20,7 +20,7 @@ import { flushRows } from "../flush-rows.ts";
 const of = (client: number, sequence: number, acknowledged: number, deadlineMs: number) =>
   command(put("a", "1"), { client, sequence, acknowledged, deadlineMs });
 
-t.test("a result past its own time does not count, though its client does", async (t) => {
+t.test("an expired result is ignored even while its client is still tracked", async (t) => {
   const bench = new Bench();
   bench.one(0, command(put("a", "1"), { sequence: 1, deadlineMs: 1000 }));
   bench.one(0, command(put("a", "2"), { sequence: 2, deadlineMs: 100_000 }));
@@ -32,7 +32,7 @@ t.test("a result past its own time does not count, though its client does", asyn
   t.equal(code(bench.one(31_001, command(put("a", "3"), { sequence: 1, deadlineMs: 50_000 }))), "result");
 });
 
-t.test("a repeat gets the stored answer and changes nothing", async (t) => {
+t.test("a retry gets the stored result and changes nothing", async (t) => {
   const bench = new Bench();
   const first = bench.one(0, command(put("a", "1"), { sequence: 1 }));
   bench.one(0, command(put("a", "2"), { sequence: 2 }));
@@ -60,7 +60,7 @@ t.test("an acknowledged sequence is not executed again", async (t) => {
   t.equal(bench.machine.revision, 2);
 });
 
-t.test("only an executed command raises what is acknowledged", async (t) => {
+t.test("only an executed command advances the acknowledged sequence", async (t) => {
   const bench = new Bench();
   bench.one(0, command(put("a", "1"), { sequence: 1, deadlineMs: 100 }));
   bench.one(50, command(put("a", "2"), { sequence: 3, acknowledged: 2, deadlineMs: 10 }));
@@ -86,7 +86,7 @@ t.test("a stored answer outlives its deadline by the grace and no longer", async
   t.equal(code(bench.one(31_001, once)), "expired unknown");
 });
 
-t.test("a client's acknowledgements count as long as its longest result", async (t) => {
+t.test("a client's acknowledgments last as long as its longest-lived result", async (t) => {
   const bench = new Bench();
   bench.one(0, command(put("a", "1"), { sequence: 1, deadlineMs: 100_000 }));
   bench.one(0, command(put("a", "2"), { sequence: 2, acknowledged: 1, deadlineMs: 10 }));
@@ -96,7 +96,7 @@ t.test("a client's acknowledgements count as long as its longest result", async 
   t.equal(code(bench.one(130_001, again)), "expired unknown");
 });
 
-t.test("rows that no longer count are deleted, a bounded number in each slot", async (t) => {
+t.test("obsolete rows are deleted, a bounded number per slot", async (t) => {
   const bench = new Bench();
   for (let sequence = 1; sequence <= 100; sequence++) {
     bench.one(0, command(put("a", `${sequence}`), { sequence, deadlineMs: 1000 }));
@@ -183,51 +183,48 @@ const someSlot = fc.record({
   flushes: fc.boolean(),
 });
 
-t.test(
-  "a machine rebuilt from the rows still kept answers and writes as the one that never stopped",
-  async () => {
-    fc.assert(
-      fc.property(fc.array(someSlot, { maxLength: 60 }), (slots) => {
-        const live = new Bench();
-        const disk = new TestState();
-        let overlay = new Overlay(disk, 1 as Slot);
-        let rebuilt = new Machine(overlay, disk.recovered(), testCrypto);
-        let timeMs = 0;
-        for (const { forwardMs, commands, restarts, flushes } of slots) {
-          timeMs += forwardMs;
-          const made = commands.map((some) => {
-            const acknowledged = Math.max(0, some.sequence - some.lag);
-            const operation = some.isPut
-              ? put(some.key, some.value, some.previous)
-              : del(some.key, some.previous);
-            return command(operation, {
-              ...some,
-              acknowledged,
-              deadlineMs: Math.max(0, timeMs + some.aheadMs),
-            });
+t.test("a machine rebuilt from the retained rows behaves like one that never stopped", async () => {
+  fc.assert(
+    fc.property(fc.array(someSlot, { maxLength: 60 }), (slots) => {
+      const live = new Bench();
+      const disk = new TestState();
+      let overlay = new Overlay(disk, 1 as Slot);
+      let rebuilt = new Machine(overlay, disk.recovered(), testCrypto);
+      let timeMs = 0;
+      for (const { forwardMs, commands, restarts, flushes } of slots) {
+        timeMs += forwardMs;
+        const made = commands.map((some) => {
+          const acknowledged = Math.max(0, some.sequence - some.lag);
+          const operation = some.isPut
+            ? put(some.key, some.value, some.previous)
+            : del(some.key, some.previous);
+          return command(operation, {
+            ...some,
+            acknowledged,
+            deadlineMs: Math.max(0, timeMs + some.aheadMs),
           });
-          const slot = live.slot as Slot;
-          const expected = live.apply(timeMs, ...made);
-          const actual = rebuilt.apply(slot, batch(timeMs, ...made));
-          overlay.add(actual.effects);
-          deepStrictEqual(actual, expected);
-          deepStrictEqual(rebuilt.tableSize, live.machine.tableSize);
-          if (flushes || restarts) overlay.seal();
-          const flushBatch = flushes || restarts ? overlay.nextFlush(live.slot as Slot) : undefined;
-          if (flushBatch !== undefined) {
-            disk.write(flushRows(flushBatch), flushBatch.meta);
-            overlay.flushed(flushBatch.watermark);
-          }
-          if (!restarts) continue;
-          deepStrictEqual(new Map([...disk.executed].sort()), new Map([...live.state.executed].sort()));
-          overlay = new Overlay(disk, live.slot as Slot);
-          rebuilt = new Machine(overlay, disk.recovered(), testCrypto);
+        });
+        const slot = live.slot as Slot;
+        const expected = live.apply(timeMs, ...made);
+        const actual = rebuilt.apply(slot, batch(timeMs, ...made));
+        overlay.add(actual.effects);
+        deepStrictEqual(actual, expected);
+        deepStrictEqual(rebuilt.tableSize, live.machine.tableSize);
+        if (flushes || restarts) overlay.seal();
+        const flushBatch = flushes || restarts ? overlay.nextFlush(live.slot as Slot) : undefined;
+        if (flushBatch !== undefined) {
+          disk.write(flushRows(flushBatch), flushBatch.meta);
+          overlay.flushed(flushBatch.watermark);
         }
-      }),
-      { numRuns: 600 },
-    );
-  },
-);
+        if (!restarts) continue;
+        deepStrictEqual(new Map([...disk.executed].sort()), new Map([...live.state.executed].sort()));
+        overlay = new Overlay(disk, live.slot as Slot);
+        rebuilt = new Machine(overlay, disk.recovered(), testCrypto);
+      }
+    }),
+    { numRuns: 600 },
+  );
+});
 
 interface Kept {
   readonly hash: string;
@@ -235,7 +232,7 @@ interface Kept {
   readonly answer: CommandOutcome;
 }
 
-t.test("the order of the exactly-once rules is that of a table that forgets nothing", async () => {
+t.test("the exactly-once rules match a reference model that never drops records", async () => {
   fc.assert(
     fc.property(fc.array(someSlot, { maxLength: 60 }), (slots) => {
       const bench = new Bench();

@@ -186,7 +186,7 @@ t.test("fast puts have the same outcomes, hashes and rows with and without a dra
   t.ok(compareBothWays() > 100, "the shortcut was taken");
 });
 
-t.test("so do those of home and of another group, which serve only some of the keys", async (t) => {
+t.test("fast puts also agree in the root group and a shard group, which serve only some keys", async (t) => {
   for (const group of [0, 1]) t.ok(compareBothWays(sharded(group)) > 20, "the shortcut was taken");
 });
 

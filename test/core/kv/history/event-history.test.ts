@@ -36,7 +36,7 @@ t.test("changes can be read from any revision and for any key, whatever was flus
   );
 });
 
-t.test("a revision of many changes is gone through twice, and not once for each of them", async (t) => {
+t.test("a large revision is scanned twice, not once per change", async (t) => {
   const recorded = new Recorded();
   const keys = Array.from({ length: 1000 }, (_, index) => `k${1000 + index}`);
   for (let part = 0; part < keys.length; part += 100)
@@ -64,7 +64,7 @@ t.test("keys that alternate between many wide revisions cost little each", async
   t.ok(budget.spent < 4 * keys.length, `${budget.spent}`);
 });
 
-t.test("revisions that exceed the cache do not push each other out at each key", async (t) => {
+t.test("revisions that exceed the cache do not evict each other on every key", async (t) => {
   const keys = Array.from({ length: 30_000 }, (_, index) => text(`k${100_000 + index}`));
   const rows = [1, 2].flatMap((revision) => [
     ...cutEvents(keys.map((key) => ({ key, revision, record: undefined, previousRevision: 0 }))),

@@ -25,7 +25,7 @@ const EVENTS = [
   { key: Uint8Array.of(0xff, 0), revision: 2 ** 40 + 1, record: undefined, previousRevision: 0 },
 ];
 
-t.test("changes are read as they were written", async (t) => {
+t.test("changes round-trip", async (t) => {
   const row = encodeEvents(EVENTS);
   t.same(row.subarray(0, 9), new Uint8Array(9));
   const body = row.subarray(9);
@@ -77,7 +77,7 @@ t.test(
   },
 );
 
-t.test("a body that ends early, or late, is refused", async (t) => {
+t.test("a truncated or overlong body is refused", async (t) => {
   const body = encodeEvents(EVENTS).subarray(9);
   for (let length = 0; length < body.length; length++)
     t.throws(() => decodeEvents(body.subarray(0, length)), LayoutError);

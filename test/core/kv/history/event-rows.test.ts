@@ -32,7 +32,7 @@ t.test("changes of a slot share small rows in their order, and a large one has i
   t.same(cutEvents([]), []);
 });
 
-t.test("a shared row is no larger on disk than it may be", async (t) => {
+t.test("a shared row stays within its size limit on disk", async (t) => {
   for (const row of cutEvents(Array.from({ length: 100 }, (_, index) => event(1, 7 * index)))) {
     if (row.events.length > 1) t.ok(encodeEvents(row.events).subarray(9).length <= EVENT_ROW_BYTES_MAX + 8);
   }

@@ -42,7 +42,7 @@ t.test("a key's next change is found however often its search is interrupted by 
   );
 });
 
-t.test("the past of a key is found without a walk over all of it", async (t) => {
+t.test("a key's old version is found without scanning its whole history", async (t) => {
   const recorded = new Recorded();
   for (let slot = 1; slot <= 1000; slot++)
     recorded.apply([put(slot === 200 || slot === 900 ? "cold" : "hot", "x")]);

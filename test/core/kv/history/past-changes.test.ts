@@ -8,7 +8,7 @@ import { text } from "../../../framework/fixtures/test-state.ts";
 import { Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";
 
-t.test("a key's changes come newest first, each once, however little is done in an iteration", async () => {
+t.test("a key's changes come newest first and once each, however small the work budget", async () => {
   fc.assert(
     fc.property(
       fc.array(someSlot, { minLength: 1, maxLength: 20 }),

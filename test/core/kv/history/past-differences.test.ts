@@ -42,7 +42,7 @@ function allPages(
 }
 
 t.test(
-  "the differences between two kept revisions are those of the contents, while more is changed",
+  "the diff between two retained revisions matches their contents, during concurrent writes",
   async () => {
     const someSlots = fc.array(someSlot, { minLength: 1, maxLength: 20 });
     const someQuery = fc.record({
@@ -86,7 +86,7 @@ t.test(
   },
 );
 
-t.test("an unchanged key costs no more than a look at its row", async (t) => {
+t.test("an unchanged key costs only a read of its row", async (t) => {
   const recorded = new Recorded();
   recorded.apply([
     putAll(Object.fromEntries(Array.from({ length: 500 }, (_, index) => [`k${index}`, "old"]))),

@@ -34,7 +34,7 @@ const someQuery = fc.record({
   compacted: fc.option(fc.nat(), { freq: 3 }),
 });
 
-t.test("an interval is as it was at any revision that is kept, while more is changed", async () => {
+t.test("a range can be read at any retained revision, during concurrent writes", async () => {
   const someSlots = fc.array(someSlot, { minLength: 1, maxLength: 20 });
   fc.assert(
     fc.property(someSlots, someSlots, someQuery, (slots, laterSlots, query) => {
@@ -74,7 +74,7 @@ t.test("an interval is as it was at any revision that is kept, while more is cha
   );
 });
 
-t.test("a page ends where it is full, and says whether anything follows that was there then", async (t) => {
+t.test("a page ends at its limit, and reports whether more keys existed at that revision", async (t) => {
   const recorded = new Recorded();
   recorded.apply([putAll({ a: "1", b: "22", c: "3" })]);
   recorded.apply([del("b"), del("c"), put("bb", "later"), put("d", "later")]);
@@ -95,7 +95,7 @@ t.test("a page ends where it is full, and says whether anything follows that was
 });
 
 t.test(
-  "ten thousand keys that were deleted at once cost some budget for each, and an iteration's at most in an iteration",
+  "reading 10,000 keys that were deleted at once takes linear work, bounded per iteration",
   async (t) => {
     const recorded = new Recorded();
     const keys = Array.from({ length: 10_000 }, (_, index) => `k${10_000 + index}`);

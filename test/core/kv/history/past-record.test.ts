@@ -23,7 +23,7 @@ function past(): Recorded {
   return recorded;
 }
 
-t.test("a record is as it was after any revision that is kept", async (t) => {
+t.test("a record can be read at any retained revision", async (t) => {
   const recorded = past();
   const at = (key: string, revision: number): string => {
     const found = new PastRecord(recorded, text(key), revision).run(new WorkBudget(new Bound(1000)));

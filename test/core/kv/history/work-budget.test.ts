@@ -2,7 +2,7 @@ import t from "tap";
 import { Bound } from "../../../../src/core/base/bounds.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
 
-t.test("budget is spent once as much is done, the last of it whole", async (t) => {
+t.test("a budget is exhausted at its limit, and the last charge counts in full", async (t) => {
   const budget = new WorkBudget(new Bound(10));
   budget.spend(9);
   t.notOk(budget.isSpent);

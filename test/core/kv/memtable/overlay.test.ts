@@ -25,7 +25,7 @@ const someStep = fc.record({
   interval: fc.tuple(someKey, fc.option(someKey)),
 });
 
-t.test("reads see overlay and state as one, whatever was flushed", async () => {
+t.test("reads merge the overlay and the state, whatever was flushed", async () => {
   fc.assert(
     fc.property(fc.array(someStep, { maxLength: 30 }), (steps) => {
       const whole = new TestState();
@@ -101,7 +101,7 @@ t.test("slots that leave a gap, and flushes of what was never applied, are bugs"
   t.throws(() => overlay.flushed(at(3)), /I18/);
 });
 
-t.test("there is a flush once slots are sealed, and all of them lie below the limit", async (t) => {
+t.test("a flush is available once its slots are sealed and all below the limit", async (t) => {
   const overlay = new Overlay(new TestState(), at(5));
   overlay.seal();
   t.equal(overlay.nextFlush(at(9)), undefined, "nothing to seal");

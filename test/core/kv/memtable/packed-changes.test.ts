@@ -22,7 +22,7 @@ function packed(events: readonly ChangeRecord[]) {
   return changes;
 }
 
-t.test("changes of any size are read as they were added, and have the bytes of the disk", async () => {
+t.test("changes of any size round-trip, and match the on-disk encoding", async () => {
   const someLength = fc.option(fc.constantFrom(0, 1, 300, 1900, 9000, 65_000, 131_072, 200_000));
   fc.assert(
     fc.property(
@@ -48,7 +48,7 @@ t.test("changes of any size are read as they were added, and have the bytes of t
   );
 });
 
-t.test("nothing refers to the memory of what was added", async (t) => {
+t.test("added changes keep no reference to the caller's memory", async (t) => {
   const event = change("a", 7, 3);
   const changes = packed([event]);
   event.key.fill(0);

@@ -36,7 +36,7 @@ t.test(
   },
 );
 
-t.test("whoever may write may advance to 1, and only an admin further", async (t) => {
+t.test("any writer may advance the revision to 1, but only an admin beyond it", async (t) => {
   const writer = { id: "ada", role: "read-write", prefix: text("app/") } as const;
   t.equal(operationRefusal(writer, advance(1)), undefined);
   t.match(operationRefusal({ ...writer, role: "read-only" }, advance(1)), /read-only/);

@@ -12,7 +12,7 @@ function asker() {
   return { ask: made.ask.bind(made), history, machine: made.bench.machine };
 }
 
-t.test("compaction never goes back, and never passes the current revision", async (t) => {
+t.test("the compacted revision never decreases, and never exceeds the current revision", async (t) => {
   const { ask, machine } = asker();
   for (let round = 0; round < 5; round++) ask(put("a", "1"));
   t.match(ask(compact(3)), { result: { revision: 5, compacted: 3 } });
@@ -21,7 +21,7 @@ t.test("compaction never goes back, and never passes the current revision", asyn
   t.equal(machine.revision, 5, "it takes no revision");
 });
 
-t.test("a history ends where it is forgotten, though its rows may be there", async (t) => {
+t.test("a key's history ends at the compacted revision, even if older rows remain", async (t) => {
   const { ask, history } = asker();
   ask(put("a", "1"));
   ask(del("a"));

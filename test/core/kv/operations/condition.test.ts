@@ -7,7 +7,7 @@ const RECORD = { value: text("on"), createRevision: 3, modRevision: 7, version: 
 const revision = (number: number): Condition => ({ kind: "revision", revision: number });
 const value = (expected: string): Condition => ({ kind: "value", value: text(expected) });
 
-t.test("a condition holds of exactly what it names", async (t) => {
+t.test("a condition is true only for exactly the state that it specifies", async (t) => {
   for (const condition of [revision(7), value("on")]) t.equal(conditionFailure(condition, RECORD), undefined);
   t.equal(conditionFailure(revision(0), undefined), undefined);
 });

@@ -6,14 +6,11 @@ import { put } from "../../../framework/fixtures/test-state.ts";
 
 const configure = (leaderLeaseMs: number) => ({ kind: "configure", leaderLeaseMs }) as const;
 
-t.test(
-  "a leader's lease is off, or no shorter than it can be renewed, and no longer than a leader is missed",
-  async (t) => {
-    for (const ms of [0, LEASE_MS_MIN, 250, LEASE_MS_MAX]) t.equal(invalidReason(configure(ms)), undefined);
-    for (const ms of [1, LEASE_MS_MIN - 1, LEASE_MS_MAX + 1, 200.5, -1])
-      t.match(invalidReason(configure(ms)), { code: "bad_request", message: /150 to 300 ms/ });
-  },
-);
+t.test("the leader lease is either off or between 150 and 300 ms", async (t) => {
+  for (const ms of [0, LEASE_MS_MIN, 250, LEASE_MS_MAX]) t.equal(invalidReason(configure(ms)), undefined);
+  for (const ms of [1, LEASE_MS_MIN - 1, LEASE_MS_MAX + 1, 200.5, -1])
+    t.match(invalidReason(configure(ms)), { code: "bad_request", message: /150 to 300 ms/ });
+});
 
 t.test("a setting takes no revision, and stays until it is set again", async (t) => {
   const made = new Asker();

@@ -67,7 +67,7 @@ t.test("one request deletes 10,000 keys and counts one more", async (t) => {
   t.same([...bench.state.keys.keys()], ["10000"]);
 });
 
-t.test("values that are too many to read in one slot end a step, and refuse a guard", async (t) => {
+t.test("the per-slot read limit ends a delete step early, and fails a count-guarded delete", async (t) => {
   const asker = new Asker();
   const value = new Uint8Array(1_048_576);
   for (let index = 0; index < 70; index++) {

@@ -7,7 +7,7 @@ import { del, put, text } from "../../../framework/fixtures/test-state.ts";
 const delIf = (key: string, condition: Condition): Operation =>
   ({ ...del(key, true), condition }) as Operation;
 
-t.test("a conditional delete removes what it names and nothing else", async (t) => {
+t.test("a conditional delete removes the key only if its condition holds", async (t) => {
   const asker = new Asker();
   asker.ask(put("a", "1"));
   const stale = asker.ask(delIf("a", { kind: "revision", revision: 9 }));

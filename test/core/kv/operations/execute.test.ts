@@ -25,7 +25,7 @@ function changes(fence: Fence): readonly Operation[] {
   return made.map((operation) => under(fence, operation));
 }
 
-t.test("every change of keys is done while its lock is held, and as it would be without one", async (t) => {
+t.test("every fenced write behaves like an unfenced one while its lock is held", async (t) => {
   const asker = new Asker();
   asker.ask(put("lock", "me"));
   const fence = { key: text("lock"), token: asker.bench.machine.revision };
@@ -40,7 +40,7 @@ t.test("every change of keys is done while its lock is held, and as it would be 
   );
 });
 
-t.test("a lock that has ended, or is another's, changes nothing, and the refusal is kept", async (t) => {
+t.test("a write fenced by a lost lock changes nothing, and a retry gets the same refusal", async (t) => {
   for (const after of [[], [put("lock", "another")]]) {
     const asker = new Asker();
     for (const key of ["lock", "d", "r1", "m"]) asker.ask(put(key, "1"));
@@ -96,7 +96,7 @@ t.test("an overwritten lock stays lost, once the upgrade is finished", async (t)
   }
 });
 
-t.test("a key that is no lock key needs no lease to be a fence", async (t) => {
+t.test("a key other than a lock key can be a fence without a lease", async (t) => {
   const others = ["lock", "job/7", "job0000000000000007", "job/0000000000000000", "job/694d7a1b2c3d4e5f"];
   for (const key of [...others, LOCK]) {
     const asker = new Asker();

@@ -24,11 +24,11 @@ function revisionsFor(clusterVersion: ClusterVersion, due: readonly (number | "t
   return machine.revision - revision;
 }
 
-t.test("each lease that expires with keys takes one revision, and shares it with nothing", async (t) => {
+t.test("each expiring lease with keys takes a revision of its own", async (t) => {
   t.equal(revisionsFor(CLUSTER_0_8, [3, 1, 0, 2]), 3);
   t.equal(revisionsFor(CLUSTER_0_8, ["ttl", "ttl", 2, "ttl", "ttl"]), 3);
 });
 
-t.test("before the upgrade is finished, all that is due shares one revision", async (t) => {
+t.test("before the upgrade is finished, all due expirations share one revision", async (t) => {
   t.equal(revisionsFor(CLUSTER_0_6, ["ttl", 3, 1, "ttl"]), 1);
 });

@@ -39,28 +39,25 @@ function clocked() {
   };
 }
 
-t.test(
-  "a key goes at its time and not a millisecond earlier, in one revision with all that are due",
-  async (t) => {
-    const { bench, ask, keys } = clocked();
-    ask(1000, timed("a", 500));
-    ask(1000, timed("b", 400));
-    ask(1000, put("c", "stays"));
-    bench.apply(1399);
-    t.same(keys(), ["a", "b", "c"]);
-    bench.apply(1400);
-    t.same(keys(), ["a", "c"]);
-    ask(1400, timed("b", 100));
-    t.equal(bench.machine.revision, 5);
-    bench.apply(1500);
-    t.same(keys(), ["c"]);
-    t.equal(bench.machine.revision, 6, "two keys, one revision");
-    t.equal(bench.machine.keyCount, 1);
-    t.equal(bench.machine.expiries.size, 0);
-  },
-);
+t.test("a key expires exactly on time, in one revision with all other due keys", async (t) => {
+  const { bench, ask, keys } = clocked();
+  ask(1000, timed("a", 500));
+  ask(1000, timed("b", 400));
+  ask(1000, put("c", "stays"));
+  bench.apply(1399);
+  t.same(keys(), ["a", "b", "c"]);
+  bench.apply(1400);
+  t.same(keys(), ["a", "c"]);
+  ask(1400, timed("b", 100));
+  t.equal(bench.machine.revision, 5);
+  bench.apply(1500);
+  t.same(keys(), ["c"]);
+  t.equal(bench.machine.revision, 6, "two keys, one revision");
+  t.equal(bench.machine.keyCount, 1);
+  t.equal(bench.machine.expiries.size, 0);
+});
 
-t.test("the commands of a slot do not see what its time has ended", async (t) => {
+t.test("a slot's commands do not see keys that expire at its timestamp", async (t) => {
   const { ask } = clocked();
   ask(1000, timed("a", 100));
   t.match(ask(1100, { ...timed("a", 100), condition: { kind: "revision", revision: 0 } } as Operation), {
@@ -68,7 +65,7 @@ t.test("the commands of a slot do not see what its time has ended", async (t) =>
   });
 });
 
-t.test("a put without a time lets the key stay, an increment keeps its time", async (t) => {
+t.test("a put without a TTL clears the key's TTL, and an increment keeps it", async (t) => {
   const { bench, ask, keys } = clocked();
   ask(1000, timed("a", 500));
   ask(1000, put("a", "2"));
@@ -79,7 +76,7 @@ t.test("a put without a time lets the key stay, an increment keeps its time", as
   t.same(keys(), ["a"]);
 });
 
-t.test("a touch prolongs a key without changing it, and none that is gone or leased", async (t) => {
+t.test("a touch extends a key's TTL without changing it, but not for an expired or leased key", async (t) => {
   const { bench, ask, keys } = clocked();
   ask(1000, timed("a", 500));
   const touch: Operation = { kind: "touch", key: text("a"), ttlMs: 500 };
@@ -93,7 +90,7 @@ t.test("a touch prolongs a key without changing it, and none that is gone or lea
   t.equal(code(ask(1900, touch)), "bad_value not_applied");
 });
 
-t.test("a lease ends with its keys, unless it is kept alive in time; nothing brings it back", async (t) => {
+t.test("a lease expires with its keys unless renewed in time, and cannot be revived", async (t) => {
   const { bench, ask, again, keys } = clocked();
   t.match(ask(1000, grant(0)), { result: { leaseId: 1, ttlMs: 1000 } });
   t.match(again(1000, grant(0)), { result: { leaseId: 1 } }, "a repeat grants no second one");
@@ -111,7 +108,7 @@ t.test("a lease ends with its keys, unless it is kept alive in time; nothing bri
 });
 
 t.test(
-  "a lease with more keys than a slot may change goes in several, and is dead from the first on",
+  "a lease with too many keys for one slot is revoked over several, and is invalid from the first",
   async (t) => {
     const { bench, ask, keys } = clocked();
     ask(1000, grant(5));
@@ -146,7 +143,7 @@ t.test(
   },
 );
 
-t.test("a list that names a lease that is gone changes nothing", async (t) => {
+t.test("a multi-key write that names a missing lease changes nothing", async (t) => {
   const { ask, keys } = clocked();
   ask(1000, put("a", "1"));
   const key = text("a");

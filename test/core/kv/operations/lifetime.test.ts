@@ -3,7 +3,7 @@ import { LEASE_KEYS_MAX } from "../../../../src/core/base/limits.ts";
 import { Asker } from "../../../framework/fixtures/test-bench.ts";
 import { text } from "../../../framework/fixtures/test-state.ts";
 
-t.test("a full lease takes no further key until it has lost one", async (t) => {
+t.test("a full lease accepts no more keys until one is removed", async (t) => {
   const asker = new Asker();
   const entry = (key: string) =>
     ({ key: text(key), value: text(""), lifetime: { kind: "lease", leaseId: 7 } }) as const;

@@ -170,65 +170,62 @@ const slot = fc.record({
   flushesInPause: fc.boolean(),
 });
 
-t.test(
-  "every operation does what a simple map would, in any batches, and a repeat does nothing",
-  async () => {
-    fc.assert(
-      fc.property(fc.array(slot, { maxLength: 25 }), (slots) => {
-        const model = new Model();
-        const steady = new Bench();
-        const disk = new TestState();
-        const overlay = new Overlay(disk, 1 as Slot);
-        let other = new Machine(overlay, disk.recovered(), testCrypto);
-        const flush = (limit: Slot): void => {
-          overlay.seal();
-          for (let flushBatch = overlay.nextFlush(limit); flushBatch; flushBatch = overlay.nextFlush(limit)) {
-            disk.write(flushRows(flushBatch), flushBatch.meta);
-            overlay.flushed(flushBatch.watermark);
-          }
-        };
-        let sequence = 0;
-        let stampMs = 0;
-        for (const { operations, repeats, flushes, flushesInPause, elapsedMs, restarts } of slots) {
-          stampMs += elapsedMs;
-          const commands = operations.map((made) => command(made, { sequence: ++sequence }));
-          const all = repeats ? [...commands, ...commands.slice(0, 1)] : commands;
-          const at = steady.slot as Slot;
-          const applied = steady.apply(stampMs, ...all);
-          model.apply(at, batch(stampMs, ...all));
-          const expected = all.map(({ identity }, index) => {
-            const key = executionKey(identity.client, identity.sequence);
-            const outcome = model.executionOf(key)?.outcome ?? NOT_YET;
-            const isRepeat = index >= commands.length && outcome?.kind === "result";
-            return isRepeat ? { ...outcome, repeated: true } : outcome;
-          });
-          deepStrictEqual(applied.outcomes.map(withoutMessage), expected);
-          deepStrictEqual(applied.effects.meta, model.metaAt(at + 1));
-          deepStrictEqual(contentOf(steady.state), contentOfModel(model));
-          deepStrictEqual(sorted(steady.state.expiries), sorted(model.endsAt(at + 1)));
-          deepStrictEqual(sorted(steady.state.leases), sorted(model.leasesAt(at + 1)));
-          deepStrictEqual(sorted(steady.state.principals), sorted(model.principalsAt(at + 1)));
-
-          const work = other.applying(at, batch(stampMs, ...all), () => true);
-          let step = work.next();
-          for (; step.done !== true; step = work.next()) if (flushesInPause) flush(at);
-          const again = step.value;
-          deepStrictEqual(again, applied, "the same over an overlay, with a pause wherever one is allowed");
-          overlay.add(again.effects);
-          for (const history of [
-            new EventHistory(steady.state, steady.machine),
-            new EventHistory(overlay, other),
-          ])
-            deepStrictEqual(changesMade(history), changesOfModel(model));
-          if (!flushes) continue;
-          flush((at + 1) as Slot);
-          if (restarts) other = new Machine(overlay, disk.recovered(), testCrypto);
+t.test("every operation matches a simple map model in any batching, and retries have no effect", async () => {
+  fc.assert(
+    fc.property(fc.array(slot, { maxLength: 25 }), (slots) => {
+      const model = new Model();
+      const steady = new Bench();
+      const disk = new TestState();
+      const overlay = new Overlay(disk, 1 as Slot);
+      let other = new Machine(overlay, disk.recovered(), testCrypto);
+      const flush = (limit: Slot): void => {
+        overlay.seal();
+        for (let flushBatch = overlay.nextFlush(limit); flushBatch; flushBatch = overlay.nextFlush(limit)) {
+          disk.write(flushRows(flushBatch), flushBatch.meta);
+          overlay.flushed(flushBatch.watermark);
         }
-      }),
-      { numRuns: 400 },
-    );
-  },
-);
+      };
+      let sequence = 0;
+      let stampMs = 0;
+      for (const { operations, repeats, flushes, flushesInPause, elapsedMs, restarts } of slots) {
+        stampMs += elapsedMs;
+        const commands = operations.map((made) => command(made, { sequence: ++sequence }));
+        const all = repeats ? [...commands, ...commands.slice(0, 1)] : commands;
+        const at = steady.slot as Slot;
+        const applied = steady.apply(stampMs, ...all);
+        model.apply(at, batch(stampMs, ...all));
+        const expected = all.map(({ identity }, index) => {
+          const key = executionKey(identity.client, identity.sequence);
+          const outcome = model.executionOf(key)?.outcome ?? NOT_YET;
+          const isRepeat = index >= commands.length && outcome?.kind === "result";
+          return isRepeat ? { ...outcome, repeated: true } : outcome;
+        });
+        deepStrictEqual(applied.outcomes.map(withoutMessage), expected);
+        deepStrictEqual(applied.effects.meta, model.metaAt(at + 1));
+        deepStrictEqual(contentOf(steady.state), contentOfModel(model));
+        deepStrictEqual(sorted(steady.state.expiries), sorted(model.endsAt(at + 1)));
+        deepStrictEqual(sorted(steady.state.leases), sorted(model.leasesAt(at + 1)));
+        deepStrictEqual(sorted(steady.state.principals), sorted(model.principalsAt(at + 1)));
+
+        const work = other.applying(at, batch(stampMs, ...all), () => true);
+        let step = work.next();
+        for (; step.done !== true; step = work.next()) if (flushesInPause) flush(at);
+        const again = step.value;
+        deepStrictEqual(again, applied, "the same over an overlay, with a pause wherever one is allowed");
+        overlay.add(again.effects);
+        for (const history of [
+          new EventHistory(steady.state, steady.machine),
+          new EventHistory(overlay, other),
+        ])
+          deepStrictEqual(changesMade(history), changesOfModel(model));
+        if (!flushes) continue;
+        flush((at + 1) as Slot);
+        if (restarts) other = new Machine(overlay, disk.recovered(), testCrypto);
+      }
+    }),
+    { numRuns: 400 },
+  );
+});
 
 /** The model has no error messages. */
 function withoutMessage(outcome: ReturnType<Bench["one"]>) {

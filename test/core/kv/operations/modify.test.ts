@@ -69,7 +69,7 @@ for (const [kind, stored, argument, expected] of TABLE) {
   });
 }
 
-t.test("cas stores in the place of exactly what was expected", async (t) => {
+t.test("cas writes only if the current value equals the expected one", async (t) => {
   const asker = new Asker();
   const cas = (expected: string, argument: string): Operation =>
     modify("k", { kind: "cas", expected: text(expected), argument: text(argument) });
@@ -80,7 +80,7 @@ t.test("cas stores in the place of exactly what was expected", async (t) => {
   t.same(asker.content(), { k: "2" });
 });
 
-t.test("values come back only when they are asked for", async (t) => {
+t.test("values are returned only on request", async (t) => {
   const asker = new Asker();
   const append = modify("k", { kind: "append", argument: text("x") });
   t.match(asker.ask(append), { result: { value: text("x"), previous: undefined } });
@@ -88,7 +88,7 @@ t.test("values come back only when they are asked for", async (t) => {
   t.match(asker.ask(silent), { result: { value: undefined, previous: { value: text("x") } } });
 });
 
-t.test("a value does not outgrow its limit", async (t) => {
+t.test("a value cannot grow beyond the size limit", async (t) => {
   const asker = new Asker();
   const half = text("x".repeat(600_000));
   asker.ask(modify("k", { kind: "append", argument: half }));
@@ -100,7 +100,7 @@ t.test("a value does not outgrow its limit", async (t) => {
   t.match(asker.askUpgraded(append), { failure: { code: "bad_value", message: /1800000 bytes.*1572864/ } });
 });
 
-t.test("a large new value is not kept for a repeat, unless it was not asked for", async (t) => {
+t.test("a retry cannot replay a large new value, but succeeds if the value was not requested", async (t) => {
   const asker = new Asker();
   const append = modify("k", { kind: "append", argument: text("x".repeat(5000)) });
   t.equal(code(asker.ask(append)), "result");

@@ -46,7 +46,7 @@ t.test("a principal is created once, rotated, revoked, and then unknown", async 
   t.equal(code(ask(rotate("ada", 3, 0))), "principal_not_found not_applied");
 });
 
-t.test("the secret before stays good for the grace, and only the one before", async (t) => {
+t.test("only the previous secret stays valid during the grace period", async (t) => {
   const { bench, ask } = asked();
   ask(create("ada", 1));
   ask(rotate("ada", 2, 5000), 1000);
@@ -57,7 +57,7 @@ t.test("the secret before stays good for the grace, and only the one before", as
   t.equal(bench.machine.principals.get("ada")?.former, undefined, "no grace ends the one under way");
 });
 
-t.test("principals take no revision, change no key, and a repeat does nothing", async (t) => {
+t.test("principal changes take no revision and change no key, and retries have no effect", async (t) => {
   const { bench, ask, again } = asked();
   ask(put("a", "1"));
   ask(create("ada"));
@@ -92,13 +92,13 @@ t.test("a stored principal does not pin the datagram it came in", async (t) => {
 const created = { kind: "principal-create", id: "ada", role: "admin", verifier: verifier(1) } as const;
 const rotated = { kind: "principal-rotate", id: "ada", verifier: verifier(1) } as const;
 
-t.test("an id is a name that a token, a header and a shell read as one", async (t) => {
+t.test("a principal's id must be safe in a token, a header and a shell", async (t) => {
   for (const id of ["a", "A-b_9", "x".repeat(64)]) t.equal(invalidReason(create(id)), undefined, id);
   for (const id of ["", ".http", "a.", "a..b", "a b", "ä", "a\n", "x".repeat(65)])
     t.match(invalidReason(create(id)), { code: "bad_request" }, JSON.stringify(id));
 });
 
-t.test("verifiers have their size, prefixes fit a key, graces end", async (t) => {
+t.test("verifier size, prefix length and grace period are validated", async (t) => {
   const prefix = (length: number) => ({ ...created, prefix: new Uint8Array(length) });
   t.equal(invalidReason(prefix(1920)), undefined);
   t.match(invalidReason(prefix(1921)), { code: "too_large" });

@@ -29,7 +29,7 @@ t.test("a conditional put stores, or changes nothing and takes no revision", asy
   t.same([asker.content(), asker.bench.machine.revision], [{ a: "3" }, 3]);
 });
 
-t.test("a failed condition is the answer to every repeat, whatever has happened since", async (t) => {
+t.test("every retry of a failed condition gets the same failure, despite later changes", async (t) => {
   const asker = new Asker();
   asker.ask(put("a", "1"));
   const refused = putIf("a", "2", ABSENT);
@@ -42,7 +42,7 @@ t.test("a failed condition is the answer to every repeat, whatever has happened 
   t.same(asker.content(), {});
 });
 
-t.test("a condition sees what came before it in the batch", async (t) => {
+t.test("a condition sees earlier commands in its batch", async (t) => {
   const { bench } = new Asker();
   const { outcomes } = bench.apply(
     0,

@@ -139,7 +139,7 @@ t.test("a garbled step or change ends no node, now or at its next start", async 
   );
 });
 
-t.test("a group adopts no key from its own future, whose history it would look for in vain", async (t) => {
+t.test("a group does not adopt a key whose revision is later than the release revision", async (t) => {
   const moving = new Moving();
   const { home, target, move } = moving;
   moving.advance(5);
@@ -173,7 +173,7 @@ t.test("a group expects no rows for keys that it serves under another prefix", a
     );
 });
 
-t.test("a move does not end before home has done its part", async (t) => {
+t.test("a move cannot end before the root group has completed its step", async (t) => {
   const moving = new Moving();
   moving.advance(2);
   t.equal(

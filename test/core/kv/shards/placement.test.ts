@@ -61,7 +61,7 @@ t.test("with as many groups as nodes, each node leads one", async (t) => {
   }
 });
 
-t.test("leaders are living members, and no hand-overs would spread them better", async () => {
+t.test("preferred leaders are live members, and no transfer would balance them better", async () => {
   const some = (minLength: number, maxLength: number) =>
     fc.subarray([...nodesUpTo(7)], { minLength, maxLength });
   fc.assert(

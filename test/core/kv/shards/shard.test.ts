@@ -32,7 +32,7 @@ t.test("a tag is the text in the first braces, or else the first segment", async
   t.equal(keyText(tagOf(text("{u}/42/name"), text("{u}/"))), "42", "braces in the prefix do not count");
 });
 
-t.test("the shard of a tag never changes, because stored data depends on it", async (t) => {
+t.test("a tag's shard never changes, because stored data depends on it", async (t) => {
   const vectors = [
     ["", 753],
     ["a", 101],
@@ -50,7 +50,7 @@ t.test("consecutive numbers fill the quarters of the shards evenly", async (t) =
     t.ok(Math.abs(quarters.filter((one) => one === quarter).length - 5000) < 250);
 });
 
-t.test("a set of shards survives its encoding", async () => {
+t.test("a shard set round-trips through its encoding", async () => {
   fc.assert(
     fc.property(fc.uniqueArray(fc.nat(SHARD_COUNT - 1)), (members) => {
       const shards = members.reduce((set, shard) => set | shardBit(shard), 0n);
@@ -75,7 +75,7 @@ t.test("a range with one location has no key elsewhere", async () => {
   );
 });
 
-t.test("one request takes the keys of one tag, or only keys of home", async (t) => {
+t.test("a request may access the keys of one tag, or only keys of the root group", async (t) => {
   const together = (...keys: string[]) =>
     locateTogether(
       [{ prefix }, { prefix: text("v/") }],

@@ -21,7 +21,7 @@ function advice(members: readonly Brief[], more: Partial<Contest> = {}) {
   return given === undefined ? "stay" : `${given.reason} ${given.to.id}`;
 }
 
-t.test("the lead moves only for a large gain, to the fastest fit member", async (t) => {
+t.test("leadership is transferred only for a large gain, to the fastest eligible member", async (t) => {
   t.equal(advice([{ ms: 80 }, { ms: 9 }, { ms: 3 }]), "speed 3");
   t.equal(advice([{ ms: 80 }, { ms: 9 }, { fitness: "full" }]), "speed 2");
   t.equal(advice([{ ms: 900 }, { ms: 500 }]), "stay");
@@ -30,7 +30,7 @@ t.test("the lead moves only for a large gain, to the fastest fit member", async 
   t.equal(advice([{ cost: undefined }, {}]), "stay");
 });
 
-t.test("a preferred member leads however distant it is, but not while it is sick", async (t) => {
+t.test("a preferred member leads however distant it is, but not while it is degraded", async (t) => {
   const [distant, sick] = [
     { isPreferred: true, ms: 82, distanceMs: 80 },
     { isPreferred: true, ms: 82 },
@@ -48,14 +48,14 @@ t.test("a named leader stays until it gets worse", async (t) => {
   t.equal(advice([{ fitness: "full" }, {}], { namedAtCostMs: 80 }), "unfit 2");
 });
 
-t.test("without moves for speed, only fitness and preference count", async (t) => {
+t.test("without automatic transfers for speed, only eligibility and preference count", async (t) => {
   const off = { movesForSpeed: false };
   t.equal(advice([{ ms: 80 }, {}], off), "stay");
   t.equal(advice([{}, { ms: 80, isPreferred: true }], off), "preferred 2");
   t.equal(advice([{ fitness: "stalled" }, {}], off), "unfit 2");
 });
 
-t.test("a full leader hands over to a fit voter at once, and to a tight one if it stays full", async (t) => {
+t.test("a full leader transfers to a healthy voter at once, and to a nearly full one later", async (t) => {
   const [full, tight] = [{ fitness: "full" }, { fitness: "tight" }] as const;
   t.equal(advice([full, tight, { cost: undefined }]), "unfit 3");
   t.equal(advice([full, tight], { fitnessAgeMs: 2999 }), "stay");
@@ -64,7 +64,7 @@ t.test("a full leader hands over to a fit voter at once, and to a tight one if i
   t.equal(advice([full, full], { fitnessAgeMs: 1e6 }), "stay");
 });
 
-t.test("a stall beside slow disks has to last", async (t) => {
+t.test("a stall must persist to cause a transfer if the other disks are slow too", async (t) => {
   const members = [{ fitness: "stalled" }, { writeAgeMs: 700 }] as const;
   t.equal(advice(members, { fitnessAgeMs: 2000 }), "stay");
   t.equal(advice(members, { fitnessAgeMs: 5000 }), "unfit 2");

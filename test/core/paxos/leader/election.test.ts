@@ -34,7 +34,7 @@ function preVote(learned = 1): PreVoteMessage {
   return { kind: "pre-vote", ballot: b(5, 3), learned: s(learned) };
 }
 
-t.test("time-outs lie in the given range and differ", async (t) => {
+t.test("election timeouts are randomized within the given range", async (t) => {
   const due = Array.from({ length: 50 }, (_, seed) => {
     const one = election(3, seed);
     let nowMs = 0;
@@ -46,7 +46,7 @@ t.test("time-outs lie in the given range and differ", async (t) => {
   t.ok(new Set(due).size > 20);
 });
 
-t.test("failed ballots back off, a leader heard ends that", async (t) => {
+t.test("failed ballots back off until a leader is heard from", async (t) => {
   const one = election();
   for (let count = 0; count < 5; count++) one.onBallotFailed(0);
   t.equal(one.isDue(2 * ELECTION_TIMEOUT_MS_MIN - 1), false);
@@ -56,7 +56,7 @@ t.test("failed ballots back off, a leader heard ends that", async (t) => {
 });
 
 t.test(
-  "a node that starts waits for the shortest time-out, and for its own once it has a leader",
+  "a starting node uses the shortest timeout, and its configured one once it has a leader",
   async (t) => {
     const one = new Election({ quorum: new QuorumSystem(membershipOf(3)) }, new SeededRandom(1), 5000, 0);
     t.same([one.isDue(WAIT_MS_MAX), one.objectsTo(n(3), ELECTION_TIMEOUT_MS_MIN)], [true, false]);
@@ -71,7 +71,7 @@ t.test("the only voter does not wait", async (t) => {
   t.ok(effects.some(({ notices }) => notices.some(({ kind }) => kind === "became-candidate")));
 });
 
-t.test("a leader is named for one time-out, and not after a promise to another", async (t) => {
+t.test("a leader is reported for one timeout, and not after a promise to another node", async (t) => {
   const one = election();
   one.onLeaderHeard(b(1, 2), 100);
   t.equal(one.leader(100 + ELECTION_TIMEOUT_MS_MIN - 1), n(2));
@@ -116,32 +116,29 @@ t.test("a pre-vote is refused to a node that is too far behind, or behind the tr
   t.equal(messagesOf(truncated.receive(3, preVote(49)), "pre-vote-reply")[0]?.granted, false);
 });
 
-t.test(
-  "a node that is far behind leaves the election to a voter that is ahead, but not for ever",
-  async (t) => {
-    const bench = new Bench();
-    const preVotes = (ms: number) => bench.run(ms).flatMap((effects) => messagesOf(effects, "pre-vote"));
-    const ballot = bench.lead([2]);
-    t.equal(bench.replica.view(bench.nowMs).role, "candidate");
-    const learned = s(CANDIDATE_LAG_SLOTS_MAX + 10);
-    const refusal = {
-      kind: "pre-vote-reply",
-      ballot,
-      granted: false,
-      promised: BALLOT_ZERO,
-      learned,
-    } as const;
-    bench.receive(3, refusal);
-    t.equal(bench.replica.view(bench.nowMs).role, "follower");
-    t.same(preVotes(2 * WAIT_MS_MAX), [], "the other one has time to stand");
-    const again = preVotes(WAIT_MS_MAX).at(-1)?.ballot ?? BALLOT_ZERO;
-    bench.receive(3, { ...refusal, ballot: again });
-    bench.receive(2, { ...refusal, ballot: again, granted: true, learned: s(1) });
-    t.equal(bench.replica.view(bench.nowMs).role, "candidate", "it has not, so this node does");
-  },
-);
+t.test("a lagging node leaves the election to a voter that is ahead, but not forever", async (t) => {
+  const bench = new Bench();
+  const preVotes = (ms: number) => bench.run(ms).flatMap((effects) => messagesOf(effects, "pre-vote"));
+  const ballot = bench.lead([2]);
+  t.equal(bench.replica.view(bench.nowMs).role, "candidate");
+  const learned = s(CANDIDATE_LAG_SLOTS_MAX + 10);
+  const refusal = {
+    kind: "pre-vote-reply",
+    ballot,
+    granted: false,
+    promised: BALLOT_ZERO,
+    learned,
+  } as const;
+  bench.receive(3, refusal);
+  t.equal(bench.replica.view(bench.nowMs).role, "follower");
+  t.same(preVotes(2 * WAIT_MS_MAX), [], "the other one has time to stand");
+  const again = preVotes(WAIT_MS_MAX).at(-1)?.ballot ?? BALLOT_ZERO;
+  bench.receive(3, { ...refusal, ballot: again });
+  bench.receive(2, { ...refusal, ballot: again, granted: true, learned: s(1) });
+  t.equal(bench.replica.view(bench.nowMs).role, "candidate", "it has not, so this node does");
+});
 
-t.test("a pause of this process is no silence of the leader", async (t) => {
+t.test("a pause of the local process does not count as leader silence", async (t) => {
   const bench = new Bench();
   bench.run(100);
   bench.nowMs += 5000;
@@ -162,7 +159,7 @@ function following(): Bench {
 const probesOf = ({ notices }: Effects) => notices.filter(({ kind }) => kind === "probe");
 const grants = (effects: Effects) => messagesOf(effects, "pre-vote-reply")[0]?.granted;
 
-t.test("a refusal of the leader's port starts a pre-vote at once, and nothing else", async (t) => {
+t.test("a refused connection starts a pre-vote immediately, but only if it was to the leader", async (t) => {
   const bench = following();
   t.same(bench.step({ kind: "refused", member: n(3) }).messages, [], "n3 does not lead");
   const effects = bench.step({ kind: "refused", member: n(2) });
@@ -176,7 +173,7 @@ t.test("a refusal of the leader's port starts a pre-vote at once, and nothing el
   );
 });
 
-t.test("a voter that is asked probes the leader, and grants only on its own proof", async (t) => {
+t.test("a voter probes the leader on a pre-vote, and trusts only its own probe's result", async (t) => {
   const bench = following();
   const asked = bench.receive(3, preVote());
   t.same([grants(asked), probesOf(asked)], [false, [{ kind: "probe", leader: n(2) }]]);

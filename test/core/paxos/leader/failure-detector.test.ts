@@ -74,14 +74,14 @@ for (const [state, idleMs] of Object.entries(IDLE_MS)) {
   });
 }
 
-t.test("a follower that probes gets the proof without any request", async (t) => {
+t.test("a follower's probe detects a killed leader without any client request", async (t) => {
   const { cluster, leader } = await serving(1);
   leader().kill();
   await cluster.runFor(HEARTBEAT_MS_MAX + 100);
   t.doesNotThrow(leader);
 });
 
-t.test("a longer setting bears a longer pause, and does not delay a proof", async (t) => {
+t.test("a longer election timeout tolerates a longer pause, but detects a crash as quickly", async (t) => {
   const { cluster, leader, ballot, outageMs, write } = await serving(1, { timeoutsMs: [5000, 5000, 5000] });
   const before = ballot();
   for (const { host } of [leader(), ...cluster.members]) {
@@ -95,7 +95,7 @@ t.test("a longer setting bears a longer pause, and does not delay a proof", asyn
   t.ok((await outageMs(0, (killed) => killed.kill())) <= 150);
 });
 
-t.test("one member's false proof, or its short setting, deposes no leader", async (t) => {
+t.test("one member's false crash detection or short timeout does not depose the leader", async (t) => {
   const { cluster, leader, followers, ballot, write } = await serving(1, { timeoutsMs: [300, 1000, 1000] });
   const hasty = cluster.members[0] as Member;
   if (leader() === hasty) hasty.groups[0]?.placement.handOver();
@@ -117,7 +117,7 @@ t.test("one member's false proof, or its short setting, deposes no leader", asyn
   t.equal(ballot(), before);
 });
 
-t.test("a leader for which a firewall refuses has no successor while it relies on its lease", async (t) => {
+t.test("a leader that a firewall rejects has no successor while it relies on its lease", async (t) => {
   const { cluster, client, ended, leader, followers } = await serving(1);
   await ended(client.operator.setLeaderLease(LEASE_MS_MAX));
   await cluster.runFor(500);

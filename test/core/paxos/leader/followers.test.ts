@@ -36,7 +36,7 @@ t.test("a single leader is a quorum of one", async (t) => {
   t.equal(followers.hasLostQuorum(new QuorumSystem(membershipOf(1)), 10 * ELECTION_TIMEOUT_MS), false);
 });
 
-t.test("a quorum is lost after one time-out of silence", async (t) => {
+t.test("a quorum is lost after one timeout of silence", async (t) => {
   const followers = new Followers(n(1), ELECTION_TIMEOUT_MS, 0);
   t.equal(followers.hasQuorum(THREE, 0), false, "nobody was heard yet");
   t.equal(followers.hasLostQuorum(THREE, ELECTION_TIMEOUT_MS - 1), false);
@@ -45,7 +45,7 @@ t.test("a quorum is lost after one time-out of silence", async (t) => {
   t.equal(followers.hasLostQuorum(THREE, 200 + ELECTION_TIMEOUT_MS), true);
 });
 
-t.test("after a pause nothing heard before counts, and the voters get one more time-out", async (t) => {
+t.test("after a pause earlier replies are discarded, and the voters get one more timeout", async (t) => {
   const followers = new Followers(n(1), ELECTION_TIMEOUT_MS, 0);
   followers.note(n(2), at(1), 1000);
   followers.onPause(1010);
@@ -54,7 +54,7 @@ t.test("after a pause nothing heard before counts, and the voters get one more t
   t.equal(followers.hasLostQuorum(THREE, 1010 + ELECTION_TIMEOUT_MS), true);
 });
 
-t.test("an answer counts for a change only while it is recent, and not after a pause", async (t) => {
+t.test("only recent replies since the last pause count toward a membership change", async (t) => {
   const followers = new Followers(n(1), ELECTION_TIMEOUT_MS, 0);
   followers.note(n(2), at(1), 0);
   t.equal(THREE.isQuorum(followers.working(THREE, RESPONSIVE_MS)), false);
@@ -63,7 +63,7 @@ t.test("an answer counts for a change only while it is recent, and not after a p
   t.equal(THREE.isQuorum(followers.working(THREE, 501)), false);
 });
 
-t.test("the best successor is the most advanced voter heard of lately", async (t) => {
+t.test("the best successor is the most advanced voter that has replied recently", async (t) => {
   const followers = new Followers(n(1), ELECTION_TIMEOUT_MS, 0);
   t.equal(followers.best(THREE.voters, 0), undefined);
   followers.note(n(2), at(3), 0);

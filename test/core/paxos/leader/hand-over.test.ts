@@ -6,7 +6,7 @@ import { Bench, b, messagesOf, n, s } from "../../../framework/fixtures/paxos.ts
 
 const anyway = (): boolean => true;
 
-t.test("the hand-over is sent once the target is ready, and repeated until it acts", async (t) => {
+t.test("the transfer request is sent once the target is ready, and repeated until it acts", async (t) => {
   const handOver = new HandOver();
   handOver.begin(n(2), 0);
   t.equal(handOver.advance(false, 10), "nothing");
@@ -16,14 +16,14 @@ t.test("the hand-over is sent once the target is ready, and repeated until it ac
   t.equal(handOver.isUnderWay, true);
 });
 
-t.test("a hand-over to a target that does not catch up is abandoned", async (t) => {
+t.test("a leadership transfer is abandoned if the target does not catch up", async (t) => {
   const handOver = new HandOver();
   handOver.begin(n(2), 0);
   handOver.advance(false, 600);
   t.equal(handOver.isUnderWay, false);
 });
 
-t.test("once it was sent only a new round ends it", async (t) => {
+t.test("once the transfer request is sent, only a new round ends the transfer", async (t) => {
   const handOver = new HandOver();
   handOver.begin(n(2), 0);
   handOver.advance(true, 0);
@@ -31,7 +31,7 @@ t.test("once it was sent only a new round ends it", async (t) => {
 });
 
 t.test(
-  "a request to stand holds until the target has caught up, the time is over or the ballot is history",
+  "a transfer request is pending until the target catches up, it times out, or its ballot is stale",
   async (t) => {
     const call = () => {
       const takeOver = new TakeOver();
@@ -47,7 +47,7 @@ t.test(
   },
 );
 
-t.test("only the leader that this node follows can hand over to it", async (t) => {
+t.test("a node accepts a leadership transfer only from its current leader", async (t) => {
   const bench = new Bench();
   const handOver = { kind: "hand-over", ballot: b(3, 2), chosen: s(1) } as const;
   t.equal(bench.receive(2, handOver).writes.length, 0);
@@ -67,7 +67,7 @@ t.test("only the leader that this node follows can hand over to it", async (t) =
   t.equal(messagesOf(effects, "prepare")[0]?.handOver, b(3, 2));
 });
 
-t.test("asked by an operator a node stands at once, and leads with the promises of a quorum", async (t) => {
+t.test("a node campaigns at once on an operator's request, and leads after a quorum promises", async (t) => {
   const bench = new Bench();
   const beat = {
     round: 1,
@@ -96,7 +96,7 @@ t.test("a node that is already a candidate continues unchanged", async (t) => {
   t.same(leader.step({ kind: "stand" }).writes, []);
 });
 
-t.test("a voter says that it lacks a state, and gets no hand-over even by name", async (t) => {
+t.test("a voter without a state reports that, and is never a transfer target, even by name", async (t) => {
   const leader = new Bench();
   const ballot = leader.lead();
   const range = { from: s(1), next: s(1), end: s(1), learned: s(1), firstKept: s(1) };

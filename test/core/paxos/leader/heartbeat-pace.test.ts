@@ -12,7 +12,7 @@ function answered(periodsMs: (number | undefined)[], leaseMs = 0) {
   return pace;
 }
 
-t.test("the shortest election time-out and the lease decide the period", async (t) => {
+t.test("the heartbeat interval depends on the shortest election timeout and the lease", async (t) => {
   t.same([300, 1000, 5000].map(periodMsMaxOf), [60, 200, 200]);
   t.equal(answered([200, 200]).periodMs, 200);
   t.equal(answered([200, 60]).periodMs, 60);
@@ -20,11 +20,11 @@ t.test("the shortest election time-out and the lease decide the period", async (
   t.equal(answered([1, 200]).periodMs, 50, "no member can make the leader spin");
 });
 
-t.test("a member of 0.6.0 names no period, and gets the quick pace", async (t) => {
+t.test("a 0.6.0 member reports no heartbeat interval, and gets the short one", async (t) => {
   t.equal(answered([200, undefined]).periodMs, 50);
 });
 
-t.test("a missing answer or new work brings the quick pace back", async (t) => {
+t.test("a missing reply or new work restores the short heartbeat interval", async (t) => {
   const [unanswered, working] = [answered([200, 200]), answered([200, 200])];
   unanswered.allow(nodeId(2), 200);
   unanswered.slowDown(FOLLOWERS, 0);

@@ -26,7 +26,7 @@ t.test("a single leader is a quorum of one", async (t) => {
 });
 
 t.test(
-  "one stuck voter overtakes only when a quorum has answered since; a quorum of them deposes",
+  "a minority's reject counts only after a quorum replies; a blocking set's deposes the leader",
   async (t) => {
     const beats = heartbeats();
     beats.nextRound();

@@ -7,7 +7,7 @@ import { Bench, b, membershipOf, messagesOf, n, s } from "../../../framework/fix
 
 const LEASE_MS = 250;
 
-t.test("a leader relies on less than was granted, by both clocks' errors and a margin", async (t) => {
+t.test("a leader shortens its granted lease by both clocks' errors and a margin", async (t) => {
   t.ok(Math.abs(reliedOnMs(250) - (250 * 0.995) / 1.005 + 10) < 1e-9);
   // The holder's clock as slow, the granter's as fast as it may be.
   t.ok(reliedOnMs(250) / 0.995 < 250 / 1.005);
@@ -40,7 +40,7 @@ t.test("a new setting restarts the lease, and turning it off ends it", async (t)
   t.ok(lease.untilMs < 0);
 });
 
-t.test("a grant binds against others until it is over, and not against its leader", async (t) => {
+t.test("a lease grant blocks other candidates until it expires, but not its own leader", async (t) => {
   const grants = new LeaseGrants(false, 0);
   t.equal(grants.grant(n(2), b(3, 2), LEASE_MS, 1000), false, "leases are off here");
   grants.settingMs = 200;
@@ -53,7 +53,7 @@ t.test("a grant binds against others until it is over, and not against its leade
   t.equal(grants.allows(n(3), BALLOT_ZERO, 1250), true);
 });
 
-t.test("a hand-over waives what was granted to its own ballot, and nothing else", async (t) => {
+t.test("a leadership transfer waives only the lease granted to its own ballot", async (t) => {
   const grants = new LeaseGrants(false, 0);
   grants.settingMs = LEASE_MS;
   grants.grant(n(2), b(3, 2), LEASE_MS, 1000);
@@ -63,7 +63,7 @@ t.test("a hand-over waives what was granted to its own ballot, and nothing else"
   t.equal(grants.allows(n(3), b(3, 2), 1200), false);
 });
 
-t.test("a process that may not be the first on its disk begins as if all had been granted", async (t) => {
+t.test("a process that may have restarted assumes that it has granted the longest lease", async (t) => {
   const grants = new LeaseGrants(true, 1000);
   t.equal(grants.allows(n(2), BALLOT_ZERO, 1000 + LEASE_MS_MAX - 1), false);
   t.equal(grants.allows(n(2), b(3, 3), 1000 + LEASE_MS_MAX - 1), false, "no hand-over waives that");
@@ -87,7 +87,7 @@ function granting(): Bench {
 const prepare = (handOver = BALLOT_ZERO) =>
   ({ kind: "prepare", ballot: b(5, 3), from: s(1), handOver }) as const;
 
-t.test("no Prepare of another is answered while a lease is granted, not even by a no", async (t) => {
+t.test("another node's Prepare gets no reply, not even a reject, while a lease is granted", async (t) => {
   const bench = granting();
   bench.run(LEASE_MS - 10);
   const early = bench.receive(3, prepare());
@@ -96,13 +96,13 @@ t.test("no Prepare of another is answered while a lease is granted, not even by 
   t.same(bench.receive(3, prepare()).writes, [{ kind: "promised", ballot: b(5, 3) }]);
 });
 
-t.test("a Prepare by hand-over is answered at once, by those who follow exactly that ballot", async (t) => {
+t.test("a transfer's Prepare is answered immediately, by followers of exactly that ballot", async (t) => {
   t.same(granting().receive(3, prepare(b(2, 2))).writes, []);
   t.same(granting().receive(3, prepare(b(3, 2))).writes, [{ kind: "promised", ballot: b(5, 3) }]);
 });
 
 t.test(
-  "an operator's wish waits for the lease to end, and a heartbeat below a promise gets none",
+  "an operator's campaign waits for the lease to end, and a heartbeat below a promise is not acked",
   async (t) => {
     const bench = granting();
     t.same(bench.step({ kind: "stand" }).writes, []);
@@ -132,7 +132,7 @@ function leased(): Bench {
   return bench;
 }
 
-t.test("under a lease a read is answered in the step that brought it, and not once it is over", async (t) => {
+t.test("a read is answered in the same step under a lease, but not after the lease expires", async (t) => {
   const bench = leased();
   t.ok(bench.replica.view(bench.nowMs).leaseUntilMs > bench.nowMs);
   t.match(bench.step({ kind: "read", id: 1 }).reads, [{ id: 1, index: 2 }]);
@@ -146,7 +146,7 @@ t.test("promising another ballot ends the lease in the same step", async (t) => 
   t.equal(bench.replica.view(bench.nowMs).leaseUntilMs, 0);
 });
 
-t.test("a ballot that was handed over has no lease, and never takes one again", async (t) => {
+t.test("a ballot loses its lease for good when leadership is transferred", async (t) => {
   const bench = leased();
   const { ballot } = bench.replica.view(bench.nowMs);
   const progress = { learned: s(2), stateDurable: s(1), writeAgeMs: 0, epoch: 1 };

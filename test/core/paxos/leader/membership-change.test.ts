@@ -132,7 +132,7 @@ t.test("a learner votes once it has caught up and answers", async (t) => {
   t.equal(leading.replica.changeRefusal(two), "no-quorum", "it fell silent");
 });
 
-t.test("a learner that does not answer gets no vote, though the others would be enough", async (t) => {
+t.test("an unresponsive learner is not promoted, even if the others would form a quorum", async (t) => {
   const leading = new LeaderBench(LEARNER, [2, 3]);
   t.equal(leading.replica.changeRefusal(FOUR), "behind", "it was never heard of");
   leading.ack(4, 2);
@@ -145,7 +145,7 @@ t.test("a learner that does not answer gets no vote, though the others would be 
   t.equal(leading.replica.changeRefusal(FOUR), "behind", "it fell silent");
 });
 
-t.test("a change is dropped when members fall silent between the question and the step", async (t) => {
+t.test("a change is dropped if members go silent between its check and its proposal", async (t) => {
   const leading = new LeaderBench(LEARNER);
   leading.ack(4, 2);
   t.equal(leading.replica.changeRefusal(FOUR), undefined);
@@ -180,7 +180,7 @@ t.test("a change is settled when a majority of the new members has it on disk, a
   t.ok(beats.some(({ message }) => message.kind === "heartbeat" && message.settled === 2));
 });
 
-t.test("an answer to a round of before the change confirms no round of after it (I29)", async (t) => {
+t.test("a reply to a round from before the change confirms no round after it (I29)", async (t) => {
   const leading = new LeaderBench(membershipOf(3));
   for (let beats = 0; beats < 5; beats++) leading.beat([2], 2);
   const before = leading.round;
@@ -248,7 +248,7 @@ t.test("an entry that changes nothing is a barrier as well", async (t) => {
   t.equal(bench.replica.view(bench.nowMs).epoch, 1);
 });
 
-t.test("a leader that finds its own removal sees it chosen, hands over and is silent", async (t) => {
+t.test("a leader that recovers its own removal gets it chosen, then transfers leadership", async (t) => {
   const old = b(1, 2);
   const reports = [
     { kind: "accepted", slot: s(1), ballot: old, value: entryFor(without(membershipOf(3), n(1))) },
@@ -315,7 +315,7 @@ t.test("an acceptor answers any Prepare and Accept of its cluster, member or not
   t.same(repeated.writes, [], "a repeated Prepare writes nothing");
 });
 
-t.test("a non-voter does not stand, and is refused as a candidate unless it knows more", async (t) => {
+t.test("a non-voter does not campaign, and is refused as a candidate unless its log is ahead", async (t) => {
   const stranger = new Bench({ self: 4 });
   const silent = stranger.run(10 * ELECTION_TIMEOUT_MS_MIN);
   t.same(
@@ -333,7 +333,7 @@ t.test("a non-voter does not stand, and is refused as a candidate unless it know
   t.equal(ask(3, 1), true);
 });
 
-t.test("the membership of the log's end is in force after a start", async (t) => {
+t.test("after a start, the last membership in the log is in effect", async (t) => {
   const accepted: readonly LogEntry[] = [entryOf(5, b(2, 1), entryFor(withLearner(TWO, joining(4))))];
   const membership = { since: s(3), membership: TWO };
   const bench = new Bench({

@@ -50,7 +50,7 @@ function selection(phase: PhaseOne, log: Log): string[] | undefined {
   return phase.select(log)?.map(({ slot, value }) => `${slot} ${textOf(value)}`);
 }
 
-t.test("chosen beats any ballot, else the highest ballot, else a no-op", async (t) => {
+t.test("a chosen value wins, then the highest ballot, then a no-op", async (t) => {
   const phase = phaseOne(5);
   phase.onPromise(n(2), page(5, [accepted(1, 3, "low"), accepted(2, 3, "b"), accepted(4, 1, "d")]));
   phase.onPromise(
@@ -60,14 +60,14 @@ t.test("chosen beats any ballot, else the highest ballot, else a no-op", async (
   t.same(selection(phase, logOf([entryOf(2, b(7, 1), batch("own"))])), ["1 high", "2 fact", "3 noop", "4 d"]);
 });
 
-t.test("the own accepted value counts like a report, and keeps its identity in a tie", async (t) => {
+t.test("a node's own accepted value counts like a report, and keeps its identity in a tie", async (t) => {
   const phase = phaseOne();
   const own = entryOf(1, b(3, 2), batch("x"));
   phase.onPromise(n(2), page(2, [accepted(1, 3, "x")]));
   t.equal(phase.select(logOf([own]))?.[0]?.value, own.value);
 });
 
-t.test("the own promise counts only when it is on disk", async (t) => {
+t.test("a node's own promise counts only when it is on disk", async (t) => {
   const quorum = new QuorumSystem(membershipOf(3));
   const phase = new PhaseOne({ ballot: BALLOT, self: n(1), quorum, from: s(1), ownSequence: 4 });
   phase.onPromise(n(2), page(1, []));
@@ -96,7 +96,7 @@ t.test("a damaged slot is not an empty one: without a definite quorum it stays o
   t.same(selection(phase, logOf()), ["1 kept"]);
 });
 
-t.test("the own damaged slot does not count either", async (t) => {
+t.test("a node's own damaged slot does not count either", async (t) => {
   const phase = phaseOne();
   const log = logOf([], [1]);
   phase.onPromise(n(2), page(1, []));
@@ -111,7 +111,7 @@ t.test("a page from below the sender's first kept slot does not count", async (t
   t.equal(phase.select(logOf()), undefined);
 });
 
-t.test("a lost chosen value is recognised in a quorum of definite reports only", async (t) => {
+t.test("a lost chosen value is recovered only from a quorum of definite reports", async (t) => {
   const phase = phaseOne();
   const log = logOf([], [1]);
   phase.onPromise(n(2), page(2, [accepted(1, 2, "older")]));

@@ -41,7 +41,7 @@ t.test("a leader serves only when an entry of its own ballot is chosen", async (
   t.equal(bench.replica.canPropose(1), true);
 });
 
-t.test("the Accept leaves at once as one message to all, the own entry goes to disk meanwhile", async (t) => {
+t.test("the Accept is broadcast immediately, in parallel with the leader's disk write", async (t) => {
   const { bench } = serving();
   const effects = bench.step({ kind: "propose", bytes: batch("x").bytes });
   const accepts = effects.messages.filter(({ message }) => message.kind === "accept");
@@ -55,7 +55,7 @@ t.test("the Accept leaves at once as one message to all, the own entry goes to d
   t.equal(effects.messagesAfterWrites.length, 0);
 });
 
-t.test("the own disk counts only when it is done, and is not needed for a quorum", async (t) => {
+t.test("the leader's vote counts only once it is on disk, and is not required for a quorum", async (t) => {
   const { bench, ballot } = serving();
   const first = bench.step({ kind: "propose", bytes: batch("x").bytes });
   t.same(accepted(bench, ballot, [2]).chosen, [], "one voter and a write under way are no quorum");
@@ -112,7 +112,7 @@ t.test("the window closes at its slots, and at its bytes", async (t) => {
   t.equal(other.replica.canPropose(1), false);
 });
 
-t.test("the next batch may start when the previous one is chosen or on the own disk", async (t) => {
+t.test("the next batch may start when the previous one is chosen or on the leader's disk", async (t) => {
   const { bench, ballot } = serving();
   const first = bench.step({ kind: "propose", bytes: batch("x").bytes });
   t.equal(bench.replica.canPropose(1), false);
@@ -147,7 +147,7 @@ t.test("an idle leader announces chosen slots at once, a busy one with the next 
   t.equal(messagesOf(next, "accept")[0]?.chosen, s(3));
 });
 
-t.test("only under full load does an announcement wait, and only for a gap", async (t) => {
+t.test("announcing chosen slots is delayed only under full load, and only briefly", async (t) => {
   const { bench, ballot } = serving();
   bench.run(20);
   const announces = (): boolean => {

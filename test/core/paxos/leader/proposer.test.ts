@@ -62,7 +62,7 @@ t.test("a value in flight survives a new round as the same object", async (t) =>
 });
 
 t.test(
-  "a Prepare without answer is repeated to the silent, but only once the own promise is on disk",
+  "an unanswered Prepare is resent to silent voters, but only once the local promise is on disk",
   async (t) => {
     const bench = new Bench({ electionTimeoutMs: 600 });
     bench.run(700, ({ messages }) => messages.length > 0);
@@ -76,7 +76,7 @@ t.test(
   },
 );
 
-t.test("a candidate whose ballot leads nowhere gives up after its time-out", async (t) => {
+t.test("a candidate whose ballot makes no progress gives up after its timeout", async (t) => {
   const bench = new Bench();
   bench.lead();
   t.equal(bench.replica.view(bench.nowMs).role, "candidate");

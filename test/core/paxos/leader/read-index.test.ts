@@ -88,7 +88,7 @@ t.test("a deposed leader refuses all waiting reads", async (t) => {
   t.match(effects.messages, [{ to: [2], message: { id: 2, index: undefined } }]);
 });
 
-t.test("under a lease a read needs no round, and without service no lease helps", async (t) => {
+t.test("a read under a lease needs no heartbeat round, but waits until the leader serves", async (t) => {
   const outbox = new Outbox();
   const reads = new ReadIndex(n(1), outbox);
   const position = new Position();

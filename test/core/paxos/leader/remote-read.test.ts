@@ -12,7 +12,7 @@ function idOf(effects: Effects): number {
 const BALLOT = ballot(1, n(1));
 const asking = (leader: NodeId, nowMs: number) => ({ leader, ballot: BALLOT, nowMs });
 
-t.test("one question serves what had arrived; later reads share the next", async (t) => {
+t.test("one read index request serves all waiting reads, and later reads share the next", async (t) => {
   const outbox = new Outbox();
   const reads = new RemoteRead(outbox, 100, 900);
   reads.ask(1, asking(n(2), 0));
@@ -73,7 +73,7 @@ t.test("a late answer serves the reads from before its request, and no later one
   t.equal(reads.dueMs(n(2)), Number.POSITIVE_INFINITY);
 });
 
-t.test("reads outwait the election timeout only while the leader is known to be that slow", async (t) => {
+t.test("reads wait beyond the election timeout only while the leader is known to be that slow", async (t) => {
   const outbox = new Outbox();
   const reads = new RemoteRead(outbox, 0, 900);
   let nowMs = 0;

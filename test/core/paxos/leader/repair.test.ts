@@ -2,7 +2,7 @@ import t from "tap";
 import { membershipOf, SeededRandom } from "../../../framework/fixtures/paxos.ts";
 import { Cluster } from "../cluster.ts";
 
-t.test("a chosen value whose only witness lost it comes back from what a quorum accepted", async (t) => {
+t.test("a chosen value lost by the only node that learned it is recovered from a quorum", async (t) => {
   let isSilent = false;
   let onlyCandidate = 0;
   const cluster = new Cluster({

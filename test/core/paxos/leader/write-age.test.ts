@@ -28,7 +28,7 @@ t.test("a slow write is reported for two seconds, unless a slower one is outstan
   t.equal(age.latelyMs(2090), 0);
 });
 
-t.test("time in which the process did nothing is not the disk's", async (t) => {
+t.test("a pause of the process does not count as disk latency", async (t) => {
   const age = new WriteAge();
   age.onWrites(1, 100);
   age.onStep(400);

@@ -110,20 +110,17 @@ t.test("a silent or unhelpful member is passed over for another", async (t) => {
   t.same(again[0]?.to, [n(2)]);
 });
 
-t.test(
-  "once a wanted slot has come in another way, the next gap is fetched without a time-out",
-  async (t) => {
-    const bench = new Bench();
-    tell(bench, 2, 5);
-    bench.run(20);
-    tell(bench, 3, 5);
-    bench.receive(3, page(1, 1, 5));
-    const asked = bench
-      .run(30)
-      .flatMap(({ messages }) => messages.filter(({ message }) => message.kind === "fetch"));
-    t.match(asked, [{ message: { from: s(2) } }]);
-  },
-);
+t.test("once a missing slot arrives another way, the next gap is fetched without a timeout", async (t) => {
+  const bench = new Bench();
+  tell(bench, 2, 5);
+  bench.run(20);
+  tell(bench, 3, 5);
+  bench.receive(3, page(1, 1, 5));
+  const asked = bench
+    .run(30)
+    .flatMap(({ messages }) => messages.filter(({ message }) => message.kind === "fetch"));
+  t.match(asked, [{ message: { from: s(2) } }]);
+});
 
 t.test("a late, repeated or overlapping page does no harm", async (t) => {
   const bench = new Bench();
@@ -136,7 +133,7 @@ t.test("a late, repeated or overlapping page does no harm", async (t) => {
   t.equal(bench.receive(2, page(8, 1, 9)).chosen.length, 0, "a page above a gap");
 });
 
-t.test("serving keeps to its bounds and stops at what it cannot say", async (t) => {
+t.test("a served page respects its limits, and stops at an unavailable slot", async (t) => {
   const bench = new Bench({
     recovered: { firstKept: s(5), learned: s(3000), end: s(3000), damaged: [s(2500)] },
   });
@@ -220,7 +217,7 @@ t.test("a damaged slot that no member has is given up if the local state covers 
 });
 
 // The member never asked for the snapshot that it needed, and applied nothing from then on (seed 137).
-t.test("a lost slot below the watermark is not forgotten over what is missing above it", async (t) => {
+t.test("a lost slot below the watermark is still tracked while later slots are missing", async (t) => {
   const bench = new Bench({ recovered: { learned: s(200), end: s(200), damaged: [s(100)], digest: 9 } });
   bench.step({ kind: "state-durable", watermark: s(100) });
   for (const from of [2, 3]) tell(bench, from, 500);

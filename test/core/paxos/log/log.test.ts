@@ -42,7 +42,7 @@ t.test("the watermark passes only slots that hold a value", async (t) => {
   t.throws(() => log.advance(), /I14/);
 });
 
-t.test("truncation drops what is below, damage included, and never goes back", async (t) => {
+t.test("truncation drops earlier slots, including damaged ones, and is never undone", async (t) => {
   const log = new Log(NO_READER, { ...FRESH_LOG, learned: s(5), end: s(5), damaged: [s(2)] });
   log.truncate(s(4));
   t.equal(log.firstKept, s(4));

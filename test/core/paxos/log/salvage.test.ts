@@ -51,7 +51,7 @@ t.test("a chosen value beats any ballot; otherwise the highest ballot wins", asy
   t.match(salvage.reach(slot(1)), { chosen: 2, end: 5, stop: "end", beyond: 0, doubtful: [] });
 });
 
-t.test("a value that was fetched as chosen is known to be, and so is all below it", async (t) => {
+t.test("a value fetched as chosen proves that it and all earlier slots are chosen", async (t) => {
   const one = log({ learned: 2, fetched: [3], held: { 1: 1, 2: 1, 3: 1, 4: 1 } });
   const salvage = new Salvage([one, log({ held: { 3: 4 } })]);
   t.same(salvage.at(slot(3)), { kind: "chosen", holders: [0] });
@@ -78,13 +78,13 @@ t.test("a damaged record is not an empty slot, and a chosen one is certainly los
   t.match(both.reach(slot(1)), { chosen: 5, end: 8, stop: "end", doubtful: [3, 7] });
 });
 
-t.test("below its first kept slot a log says nothing", async (t) => {
+t.test("a log reports nothing below its first retained slot", async (t) => {
   const salvage = new Salvage([log({ firstKept: 1_000_000_000, learned: 1_000_000_002, held: {} })]);
   t.match(salvage.reach(slot(1)), { chosen: 1, end: 1, stop: "gap", beyond: 2, chosenBeyond: 1_000_000_001 });
   t.same(salvage.at(slot(5)), { kind: "absent" });
 });
 
-t.test("two values where there can be but one are not taken", async (t) => {
+t.test("conflicting values for one slot are an error", async (t) => {
   const twice = new Salvage([
     log({ learned: 2, held: { 1: { round: 1, text: "a" } } }),
     log({ learned: 2, held: { 1: { round: 2, text: "b" } } }),
@@ -97,7 +97,7 @@ t.test("two values where there can be but one are not taken", async (t) => {
   t.throws(() => tied.read(slot(1)), UnequalValuesError);
 });
 
-t.test("a state at any watermark reaches as far as one below it that reaches it", async () => {
+t.test("recovery ends at the same slot from any watermark within its reach", async () => {
   const held = fc.dictionary(fc.integer({ min: 1, max: 12 }).map(String), fc.integer({ min: 1, max: 3 }));
   fc.assert(
     fc.property(held, held, fc.integer({ min: 1, max: 12 }), (one, other, middle) => {

@@ -17,7 +17,7 @@ function truncated(bounds: LogTailBounds, prepare: (truncation: Truncation) => v
   return log.firstKept;
 }
 
-t.test("the log is dropped in steps, below what every state and the watermark allow", async (t) => {
+t.test("the log is truncated in steps, never beyond any member's state or the watermark", async (t) => {
   const log = new Log({ read: () => undefined }, { ...FRESH_LOG, learned: s(5000), end: s(5000) });
   const outbox = new Outbox();
   const truncation = new Truncation(log, outbox, EVERYTHING);
@@ -67,7 +67,7 @@ t.test("a truncation by itself is not an urgent write", async (t) => {
 });
 
 t.test(
-  "a tail stays for members that are behind, and nothing above the own durable state goes",
+  "a tail is kept for lagging members, and nothing above the local durable state is truncated",
   async (t) => {
     const bounds = { slots: 1000, bytes: Number.POSITIVE_INFINITY };
     t.equal(
@@ -90,7 +90,7 @@ t.test(
   },
 );
 
-t.test("the log that follows a snapshot stays, whatever else allows it to go", async (t) => {
+t.test("the log after a snapshot is kept, even if it could otherwise be truncated", async (t) => {
   const bounds = { slots: 1000, bytes: Number.POSITIVE_INFINITY };
   const prepare = (truncation: Truncation): void => {
     truncation.onStateDurable(s(5000));
@@ -101,7 +101,7 @@ t.test("the log that follows a snapshot stays, whatever else allows it to go", a
   t.equal(truncated(bounds, prepare), 1234);
 });
 
-t.test("an operator shortens the tail to the slot, as far as the own state is on disk", async (t) => {
+t.test("an operator can truncate to an exact slot, up to the local durable state", async (t) => {
   const durable = (at: number) => (truncation: Truncation) => {
     truncation.onStateDurable(s(at));
     truncation.stopKeepingBelow(4993);
@@ -120,7 +120,7 @@ t.test("an operator's truncation is done even if every member is further ahead",
   t.equal(truncated(EVERYTHING, prepare), 300, "all of it, and no more for less than a step");
 });
 
-t.test("a cheap log outgrows its tail for a member that is away, while that member can use it", async (t) => {
+t.test("while the log is cheap to keep, it is retained beyond its tail for an absent member", async (t) => {
   const log = new Log({ read: () => undefined }, { ...FRESH_LOG, learned: s(5000), end: s(5000) });
   const truncation = new Truncation(log, new Outbox(), { slots: 20, bytes: EVERYTHING.bytes });
   const run = (isCheap: boolean, stateDurable: number): number => {

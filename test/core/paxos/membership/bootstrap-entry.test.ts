@@ -126,7 +126,7 @@ t.test("crashes at any point still lead to a single bootstrap", async (t) => {
   t.same(failures, []);
 });
 
-t.test("two of three with empty disks found no new cluster while the third is away", async (t) => {
+t.test("two empty nodes of three do not bootstrap a new cluster while the third is down", async (t) => {
   const cluster = group();
   const third = cluster.node(3);
   for (const id of [1, 2]) cluster.node(id).start();

@@ -66,7 +66,7 @@ t.test("a removed member gets messages until the change is settled", async (t) =
   t.same(configuration.recipients, [2]);
 });
 
-t.test("a disk knows of a membership once its batch is on it", async (t) => {
+t.test("a membership is durable once its write batch is on disk", async (t) => {
   const { outbox, configuration } = world();
   outbox.writePromised((5 * 1024 + 1) as never);
   outbox.take();

@@ -23,7 +23,7 @@ function renamed(membership: Membership, id: number, part: Partial<Member>): Mem
   return { ...membership, epoch: membership.epoch + 1, members };
 }
 
-t.test("one learner more, one vote more, one member less: each is a step", async (t) => {
+t.test("adding a learner, promoting one and removing a member are each a valid step", async (t) => {
   t.equal(isStepFrom(THREE, GROWN), true);
   t.equal(isStepFrom(GROWN, withVote(GROWN, n(4))), true);
   t.equal(isStepFrom(GROWN, without(GROWN, n(4))), true);
@@ -53,7 +53,7 @@ t.test("an entry made for another membership is not a step", async (t) => {
   t.equal(isStepFrom(THREE, { ...GROWN, epoch: 3 }), false);
 });
 
-t.test("an id never returns, and only a fresh one is given away", async (t) => {
+t.test("node ids are never reused", async (t) => {
   const gone = without(withLearner(THREE, joining(4)), n(4));
   t.equal(withLearner(gone, joining(4)).members.at(-1)?.id, 5);
   const again = { ...GROWN, epoch: gone.epoch + 1 };
@@ -64,7 +64,7 @@ t.test("an id never returns, and only a fresh one is given away", async (t) => {
   t.equal(hasFreeNodeId({ ...THREE, nextNodeId: 1024 }), false);
 });
 
-t.test("nothing about a member changes on the way, and its name is its own", async (t) => {
+t.test("a step cannot rename, re-create or demote a member, or duplicate a name", async (t) => {
   t.equal(isStepFrom(THREE, renamed(THREE, 2, { name: "other" })), false);
   t.equal(isStepFrom(THREE, renamed(THREE, 2, { incarnation: new Uint8Array(16).fill(1) })), false);
   t.equal(isStepFrom(THREE, renamed(THREE, 2, { role: "learner" })), false);
@@ -72,7 +72,7 @@ t.test("nothing about a member changes on the way, and its name is its own", asy
   t.equal(isStepFrom(THREE, withLearner(THREE, joining(3))), false, "a name twice");
 });
 
-t.test("a member may move, or get another key, and nothing else with it", async (t) => {
+t.test("a step may change a member's address or key, but nothing else at the same time", async (t) => {
   const elsewhere = { host: "127.0.0.2", port: 7500 };
   const key = new Uint8Array(32).fill(7);
   t.equal(isStepFrom(THREE, withAddress(THREE, n(2), elsewhere)), true);
@@ -100,7 +100,7 @@ t.test("the only voter is distinguished from one of several", async (t) => {
   t.equal(isOnlyVoter(THREE, n(1)), false);
 });
 
-t.test("somebody votes", async (t) => {
+t.test("the last voter cannot be removed", async (t) => {
   const one = membershipOf(1);
   t.equal(isStepFrom(one, without(one, n(1))), false);
   const watched = membershipOf(2, (id) => (id === 2 ? "learner" : "voter"));

@@ -3,7 +3,7 @@ import { Acknowledger } from "../../../../src/core/transport/delivery/acknowledg
 
 const SMALL = { bytes: 100, isEliciting: true };
 
-t.test("an acknowledgement waits 5 ms for company", async (t) => {
+t.test("an acknowledgment is delayed by 5 ms for batching", async (t) => {
   const acknowledger = new Acknowledger(1200);
   acknowledger.onReceived(0, SMALL, 100);
   t.equal(acknowledger.dueMs, 105);
@@ -14,7 +14,7 @@ t.test("an acknowledgement waits 5 ms for company", async (t) => {
   t.notOk(acknowledger.isDue(1000));
 });
 
-t.test("it goes at once after two full packets, ten small ones, or a gap", async (t) => {
+t.test("an acknowledgment is sent at once after two full packets, ten small ones, or a gap", async (t) => {
   const full = new Acknowledger(1200);
   full.onReceived(0, { bytes: 1200, isEliciting: true }, 0);
   t.notOk(full.isDue(0));
@@ -32,7 +32,7 @@ t.test("it goes at once after two full packets, ten small ones, or a gap", async
 });
 
 t.test(
-  "the end of a message waits for the reply, unless it fills the sender's smallest window",
+  "a message's last acknowledgment waits for the reply, unless the sender's minimum window is full",
   async (t) => {
     const isDueAfter = (sizes: readonly number[]): boolean => {
       const acknowledger = new Acknowledger(1200);
@@ -47,7 +47,7 @@ t.test(
   },
 );
 
-t.test("packets that ask for nothing get no packet of their own", async (t) => {
+t.test("packets that are not ack-eliciting trigger no acknowledgment of their own", async (t) => {
   const acknowledger = new Acknowledger(1200);
   acknowledger.onReceived(0, { bytes: 100, isEliciting: false }, 0);
   t.equal(acknowledger.dueMs, Number.POSITIVE_INFINITY);

@@ -63,19 +63,16 @@ t.test(
   },
 );
 
-t.test(
-  "bulk messages do not wait for acknowledgements, up to a bound on their bytes and one on their number",
-  async (t) => {
-    const startedOf = (bytes: number): number => {
-      const bench = new Bench();
-      for (let count = 0; count < 20; count++) bench.submit(bytes);
-      const orders = new Set<number>();
-      for (let sent = bench.next(); sent !== undefined; sent = bench.next()) orders.add(sent.order);
-      return orders.size;
-    };
-    t.same([MEDIUM_BYTES_MAX + 1, 2 ** 20, 3 * 2 ** 20].map(startedOf), [16, 4, BULK_ACTIVE_MAX]);
-  },
-);
+t.test("bulk messages are pipelined, up to limits on their bytes and their number", async (t) => {
+  const startedOf = (bytes: number): number => {
+    const bench = new Bench();
+    for (let count = 0; count < 20; count++) bench.submit(bytes);
+    const orders = new Set<number>();
+    for (let sent = bench.next(); sent !== undefined; sent = bench.next()) orders.add(sent.order);
+    return orders.size;
+  };
+  t.same([MEDIUM_BYTES_MAX + 1, 2 ** 20, 3 * 2 ** 20].map(startedOf), [16, 4, BULK_ACTIVE_MAX]);
+});
 
 t.test("only lost pieces are sent again, and the last acknowledgement ends it", async (t) => {
   const bench = new Bench();

@@ -11,7 +11,7 @@ import {
 import { MemoryBudget } from "../../../../src/core/transport/delivery/memory-budget.ts";
 import { numbered, SeededRandom } from "../../../framework/simulation/lossy-world.ts";
 
-t.test("a message comes together from its pieces in any order, repeats included", async (t) => {
+t.test("a message is reassembled from fragments in any order, including duplicates", async (t) => {
   const random = new SeededRandom(1);
   for (let round = 0; round < 60; round++) {
     const message = numbered(round, 2 + random.below(9000));

@@ -53,7 +53,7 @@ t.test("pieces and whole messages are served round-robin", async (t) => {
   t.equal(kinds.filter((kind) => kind === "whole").length, 10);
 });
 
-t.test("a withdrawn message is neither sent nor sent again, and later ones are not meant", async (t) => {
+t.test("a withdrawn message is neither sent nor retransmitted, and later ones are unaffected", async (t) => {
   const box = outbox();
   box.submit(new Uint8Array(900), { epoch: 1, position: 5 });
   const lost = pack(box);

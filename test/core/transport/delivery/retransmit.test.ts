@@ -41,7 +41,7 @@ t.test("a packet is acknowledged once and leaves nothing in flight", async (t) =
   t.equal(packets.next, 2000);
 });
 
-t.test("three later acknowledgements, or time, make a packet lost", async (t) => {
+t.test("a packet is declared lost after three later acknowledgments or a timeout", async (t) => {
   const packets = new SentPackets();
   for (let number = 0; number < 6; number++) send(packets, number);
   const lost: number[] = [];
@@ -64,7 +64,7 @@ t.test("the length of an outage is measured by consecutive losses", async (t) =>
   t.equal(packets.detectLost(1000, ignore), 0);
 });
 
-t.test("the oldest packet that still carries something is found behind others", async (t) => {
+t.test("the oldest packet with a payload is found behind empty ones", async (t) => {
   const packets = new SentPackets();
   for (let number = 0; number < 3; number++) send(packets, number);
   t.equal(packets.oldestCarrier(), undefined);
@@ -76,7 +76,7 @@ t.test("the oldest packet that still carries something is found behind others", 
   t.equal(packets.oldestCarrier()?.number, 3);
 });
 
-t.test("an acknowledgement of what was never sent is impossible", async (t) => {
+t.test("acknowledging an unsent packet is invalid", async (t) => {
   const packets = new SentPackets();
   t.ok(packets.isImpossible(block(0)));
   send(packets, 0);

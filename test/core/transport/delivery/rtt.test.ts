@@ -6,7 +6,7 @@ import {
   RttEstimator,
 } from "../../../../src/core/transport/delivery/rtt.ts";
 
-t.test("the first sample counts whole, later ones by an eighth", async (t) => {
+t.test("the first sample sets the estimate, and later ones have a weight of 1/8", async (t) => {
   const rtt = new RttEstimator();
   t.equal(rtt.measuredMs, 0, "the first guess is not reported");
   rtt.sample(8, 0, 0);
@@ -17,7 +17,7 @@ t.test("the first sample counts whole, later ones by an eighth", async (t) => {
   t.equal(rtt.lossDelayMs, 18, "the latest counts when it is larger");
 });
 
-t.test("the peer's delay is taken off, but believed only so far", async (t) => {
+t.test("the peer's ack delay is subtracted, up to a limit", async (t) => {
   const rtt = new RttEstimator();
   rtt.sample(10, 0, 0);
   rtt.sample(20, 10, 0);
@@ -28,14 +28,14 @@ t.test("the peer's delay is taken off, but believed only so far", async (t) => {
   t.ok(rtt.smoothedMs > 10, "never below the smallest seen");
 });
 
-t.test("congestion is persistent after three time-outs, and never without a sample", async (t) => {
+t.test("congestion is persistent after three timeouts, and never without a sample", async (t) => {
   const rtt = new RttEstimator();
   t.equal(rtt.persistentMs, Number.POSITIVE_INFINITY);
   rtt.sample(40, 0, 0);
   t.equal(rtt.persistentMs, 3 * (40 + 4 * 20 + ACK_DELAY_MS_MAX));
 });
 
-t.test("a delay that the peer has announced holds for the packets that leave before its end", async (t) => {
+t.test("a peer's announced delay applies to packets sent before it expires", async (t) => {
   const rtt = new RttEstimator();
   rtt.sample(1, 0, 0);
   rtt.expectDelay(800, 3000);
@@ -55,7 +55,7 @@ t.test("probes back off up to a cap, and wait at least the round trip", async (t
 });
 
 t.test(
-  "a queue shows by round trips above the shortest of late, and a longer route does not for long",
+  "round trips above the recent minimum indicate queuing, and a longer route does so only briefly",
   async (t) => {
     const rtt = new RttEstimator();
     for (let nowMs = 0; nowMs < 1000; nowMs += 10) rtt.sample(20, 0, nowMs);

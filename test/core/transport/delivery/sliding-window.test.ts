@@ -2,7 +2,7 @@ import t from "tap";
 import { SlidingWindow } from "../../../../src/core/transport/delivery/sliding-window.ts";
 import { SeededRandom } from "../../../framework/simulation/lossy-world.ts";
 
-t.test("every number is new once; too old ones never are", async (t) => {
+t.test("each number is accepted once, and numbers below the window never", async (t) => {
   for (const start of [0, 2 ** 32 - 100, 2 ** 47]) {
     const random = new SeededRandom(1);
     const window = new SlidingWindow(64);
@@ -20,7 +20,7 @@ t.test("every number is new once; too old ones never are", async (t) => {
   }
 });
 
-t.test("a leap forgets everything below the window", async (t) => {
+t.test("after a large jump, all numbers below the window count as seen", async (t) => {
   const window = new SlidingWindow(32);
   for (let number = 0; number < 32; number++) window.add(number);
   window.add(1_000_000);

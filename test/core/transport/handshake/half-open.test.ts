@@ -26,7 +26,7 @@ function entry(connection: number) {
   return { connection, peer, hello: new Uint8Array(0), reply: new Uint8Array(0), replaces: [] };
 }
 
-t.test("an entry is found both ways until it is removed or its time is up", async (t) => {
+t.test("an entry is found by connection and by hello until it is removed or expires", async (t) => {
   const table = new HalfOpenTable();
   table.add(entry(1), 0);
   table.add(entry(2), 10);
@@ -39,7 +39,7 @@ t.test("an entry is found both ways until it is removed or its time is up", asyn
   t.equal(table.size, 1);
 });
 
-t.test("a flood pushes out its own oldest and takes no more memory", async (t) => {
+t.test("a flood evicts its own oldest entries, and uses bounded memory", async (t) => {
   const table = new HalfOpenTable();
   for (let connection = 0; connection < 10 * HALF_OPEN_MAX; connection++) {
     t.equal(table.add(entry(connection), 0), connection >= HALF_OPEN_MAX);

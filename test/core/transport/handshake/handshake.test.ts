@@ -25,22 +25,19 @@ const GREETING = {
   body: Uint8Array.of(1, 2, 3),
 };
 
-t.test(
-  "a greeting reads back as written; a hello fills its datagram, a reply never exceeds it",
-  async (t) => {
-    const opening = openPlain(GREETING, protection);
-    t.equal(opening.hello.length, HELLO_BYTES);
-    const arrival = receivePlain(opening.hello, protection);
-    t.same(arrival?.greeting, GREETING);
-    const longest = { ...GREETING, body: new Uint8Array(PLAIN_BODY_BYTES_MAX).fill(7) };
-    const reply = arrival?.answer(longest)?.datagram ?? new Uint8Array(0);
-    t.equal(reply.length, HELLO_BYTES);
-    t.same(opening.read(reply, 0)?.greeting, longest);
-    const refusal = arrival?.answer(refusalGreeting(Uint8Array.of(9)))?.datagram ?? new Uint8Array(0);
-    t.same(opening.read(refusal, 0)?.greeting.body, Uint8Array.of(9));
-    t.throws(() => openPlain({ ...GREETING, body: new Uint8Array(PLAIN_BODY_BYTES_MAX + 1) }, protection));
-  },
-);
+t.test("a greeting round-trips; a hello fills its datagram, and a reply is never larger", async (t) => {
+  const opening = openPlain(GREETING, protection);
+  t.equal(opening.hello.length, HELLO_BYTES);
+  const arrival = receivePlain(opening.hello, protection);
+  t.same(arrival?.greeting, GREETING);
+  const longest = { ...GREETING, body: new Uint8Array(PLAIN_BODY_BYTES_MAX).fill(7) };
+  const reply = arrival?.answer(longest)?.datagram ?? new Uint8Array(0);
+  t.equal(reply.length, HELLO_BYTES);
+  t.same(opening.read(reply, 0)?.greeting, longest);
+  const refusal = arrival?.answer(refusalGreeting(Uint8Array.of(9)))?.datagram ?? new Uint8Array(0);
+  t.same(opening.read(refusal, 0)?.greeting.body, Uint8Array.of(9));
+  t.throws(() => openPlain({ ...GREETING, body: new Uint8Array(PLAIN_BODY_BYTES_MAX + 1) }, protection));
+});
 
 t.test("a body that runs over, or padding that is not zero, is refused", async (t) => {
   const payload = new Uint8Array(GREETING_OVERHEAD_BYTES + 100);
@@ -54,7 +51,7 @@ t.test("a body that runs over, or padding that is not zero, is refused", async (
   for (let length = 0; length < 19; length++) t.equal(readGreeting(payload.subarray(0, length)), undefined);
 });
 
-t.test("one changed byte anywhere, or another length, does not open", async (t) => {
+t.test("a changed byte or length fails verification", async (t) => {
   const { hello } = openPlain(GREETING, protection);
   const random = new SeededRandom(1);
   for (let at = 0; at < hello.length; at++) {

@@ -157,7 +157,7 @@ for (const { pattern, ciphertexts } of VECTORS) {
   });
 }
 
-t.test("a public key of low order makes no secret", async (t) => {
+t.test("a low-order public key yields no shared secret", async (t) => {
   const one = Uint8Array.from({ length: 32 }, (_, index) => (index === 0 ? 1 : 0));
   for (const key of [new Uint8Array(32), one]) {
     t.equal(crypto.diffieHellman(INITIATOR.ephemeral, key), undefined);

@@ -62,7 +62,7 @@ for (const { says, credentials, initiator, responder, isResponderPlain } of REFU
   });
 }
 
-t.test("a version from the future is answered in every version, and so is ours understood", async (t) => {
+t.test("an unknown protocol version gets a version hint, and an unknown hint is reported", async (t) => {
   const world = worldOf(undefined, undefined);
   const a = world.host();
   const b = world.host();
@@ -103,21 +103,18 @@ t.test("only an answer to its own hello ends or opens an attempt", async (t) => 
   t.same(a.downs, []);
 });
 
-t.test(
-  "under load a hello proves its address before its keys are looked at, and still gets its link",
-  async (t) => {
-    const world = new LossyWorld(1, encrypted(PRINCIPAL));
-    const node = world.host();
-    const crowd = Array.from({ length: HALF_OPEN_CALM + 100 }, () => world.host());
-    for (const host of crowd) host.endpoint.connect(node.address, NOTHING, world.nowMs);
-    t.ok(world.runUntil(() => crowd.every((host) => host.ups.length === 1), 3000));
-    t.ok((node.endpoint.drops().get("cookie_asked") ?? 0) >= 50);
-    t.same(
-      crowd.flatMap((host: Host) => host.downs),
-      [],
-    );
-  },
-);
+t.test("under load a hello's address is verified before its keys, and it still gets a link", async (t) => {
+  const world = new LossyWorld(1, encrypted(PRINCIPAL));
+  const node = world.host();
+  const crowd = Array.from({ length: HALF_OPEN_CALM + 100 }, () => world.host());
+  for (const host of crowd) host.endpoint.connect(node.address, NOTHING, world.nowMs);
+  t.ok(world.runUntil(() => crowd.every((host) => host.ups.length === 1), 3000));
+  t.ok((node.endpoint.drops().get("cookie_asked") ?? 0) >= 50);
+  t.same(
+    crowd.flatMap((host: Host) => host.downs),
+    [],
+  );
+});
 
 t.test(
   "a flood from one host, with recorded and made-up packets, costs others nothing but a cookie",
@@ -151,7 +148,7 @@ t.test(
   },
 );
 
-t.test("a bit that flips on the way passes for no wrong key, wrong version or hint", async (t) => {
+t.test("a bit flip in transit is not mistaken for a wrong key, a wrong version or a hint", async (t) => {
   const world = new LossyWorld(1, encrypted());
   const a = world.host();
   const b = world.host();

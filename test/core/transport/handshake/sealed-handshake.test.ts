@@ -28,7 +28,7 @@ function world(initiator: Keyring, responder: Keyring): LossyWorld {
   );
 }
 
-t.test("a look at a datagram tells its link, and a principal's hello from a member's", async (t) => {
+t.test("peeking identifies a datagram's link, and tells a principal's hello from a member's", async (t) => {
   for (const credentials of [MEMBER, PRINCIPAL]) {
     const world = new LossyWorld(1, encrypted(credentials));
     const seen: Uint8Array[] = [];
@@ -42,7 +42,7 @@ t.test("a look at a datagram tells its link, and a principal's hello from a memb
   }
 });
 
-t.test("both ends learn the peer's identity, and nothing travels in clear", async (t) => {
+t.test("both ends learn the peer's identity, and nothing is sent in cleartext", async (t) => {
   for (const credentials of [MEMBER, PRINCIPAL]) {
     const world = new LossyWorld(1, encrypted(credentials));
     const seen: Buffer[] = [];

@@ -59,7 +59,7 @@ t.test("ranges that the peer knows are not repeated, except for the newest numbe
   t.same(roundTrip(ranges).numbers, [9]);
 });
 
-t.test("the delay survives in tenths of a ms, and an empty block is one byte", async (t) => {
+t.test("the ack delay is encoded in tenths of a ms, and an empty block is one byte", async (t) => {
   const ranges = new AckRanges();
   t.ok(ranges.isEmpty);
   t.equal(ranges.write(new Uint8Array(1), 0, 0), 1);

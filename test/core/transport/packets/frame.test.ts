@@ -17,7 +17,7 @@ import { SeededRandom } from "../../../framework/simulation/lossy-world.ts";
 
 const ID = 2 ** 47 + 2 ** 31 + 5;
 
-t.test("frames follow one another and read back as written", async (t) => {
+t.test("consecutive frames round-trip", async (t) => {
   const bytes = new Uint8Array(200);
   const body = Uint8Array.of(1, 2, 3);
   const fragmentAt = writeWhole(bytes, 0, ID, body);
@@ -36,7 +36,7 @@ t.test("frames follow one another and read back as written", async (t) => {
   t.equal(inspectFrames(bytes.subarray(0, 0), 0), "silent", "acknowledgements alone");
 });
 
-t.test("whatever is cut, unknown or impossible is malformed", async (t) => {
+t.test("truncated, unknown and invalid frames are malformed", async (t) => {
   const bytes = new Uint8Array(200);
   const end = writeFragment(bytes, 0, { id: 1, index: 0, count: 2 }, new Uint8Array(50));
   for (let length = 1; length < end; length++) {
@@ -53,7 +53,7 @@ t.test("whatever is cut, unknown or impossible is malformed", async (t) => {
   t.equal(inspectFrames(Uint8Array.of(99), 0), "malformed");
 });
 
-t.test("random bytes are judged without a throw and never past the end", async (t) => {
+t.test("parsing random bytes never throws or reads past the end", async (t) => {
   const random = new SeededRandom(3);
   for (let round = 0; round < 20_000; round++) {
     const bytes = random.bytes(random.below(40)).map((byte) => byte % 9);

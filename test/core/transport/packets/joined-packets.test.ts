@@ -24,7 +24,7 @@ function packet(protection: Protection, bytes: number, payload: Uint8Array = new
 
 const split = (packets: readonly Uint8Array[]) => packetsIn(new Uint8Array(Buffer.concat(packets)), crypto);
 
-t.test("joined packets come apart as they were sent", async (t) => {
+t.test("joined packets are split into the original packets", async (t) => {
   for (const protection of [plain, encrypted])
     for (const sizes of [
       [1400],

@@ -25,7 +25,7 @@ t.test("losses of one round trip reduce it once, and it never falls below four d
   t.equal(congestion.windowBytes, 4000);
 });
 
-t.test("after congestion that lasted it starts over, and doubles up to where the loss was", async (t) => {
+t.test("after persistent congestion, slow start resumes up to the threshold set by the loss", async (t) => {
   const congestion = new CongestionWindow(1000);
   for (let count = 0; count < 90; count++) congestion.onAcked(1000, 1, true);
   congestion.onLost(1, 5, QUEUE);
@@ -37,7 +37,7 @@ t.test("after congestion that lasted it starts over, and doubles up to where the
   t.ok(congestion.windowBytes < 70_100);
 });
 
-t.test("without a queue losses are chance up to a window that a cluster can live with", async (t) => {
+t.test("without queuing, losses count as random and do not reduce the window below 64 KiB", async (t) => {
   const congestion = new CongestionWindow(1000);
   for (let nowMs = 10; nowMs < 100; nowMs++) {
     congestion.onLost(nowMs, nowMs, NO_QUEUE);
@@ -64,7 +64,7 @@ t.test(
   },
 );
 
-t.test("above that window it stays at what has arrived, and grows while more does", async (t) => {
+t.test("without queuing, a large window follows the delivered bytes, and grows while they do", async (t) => {
   const congestion = new CongestionWindow(1000);
   for (let count = 0; count < 190; count++) {
     congestion.onAcked(1000, count, true);

@@ -10,7 +10,7 @@ function round(deliveries: Deliveries, index: number, packets: number): void {
   }
 }
 
-t.test("it knows the best of the last ten round trips", async (t) => {
+t.test("it tracks the most bytes delivered in any of the last ten round trips", async (t) => {
   const deliveries = new Deliveries();
   for (let index = 0; index < 5; index++) round(deliveries, index, 10 + index);
   t.equal(deliveries.bestBytes, 14_000);
@@ -18,7 +18,7 @@ t.test("it knows the best of the last ten round trips", async (t) => {
   t.equal(deliveries.bestBytes, 3000);
 });
 
-t.test("growth is over when three round trips in a row bring no more", async (t) => {
+t.test("growth ends after three round trips without an increase", async (t) => {
   const deliveries = new Deliveries();
   for (const [index, packets] of [10, 20, 40, 41, 42].entries()) round(deliveries, index, packets);
   t.ok(deliveries.isGrowing);

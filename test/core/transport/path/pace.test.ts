@@ -20,7 +20,7 @@ t.test("a slow path gets ten datagrams at once, then what the time allows", asyn
   t.equal(burst(pace), 10, "idle time is not saved up");
 });
 
-t.test("a fast path gets in one burst what it takes until the next tick", async (t) => {
+t.test("a fast path gets enough in one burst to last until the next tick", async (t) => {
   const pace = new Pace();
   pace.advance(0, 50_000, 1000);
   t.equal(burst(pace), 500);

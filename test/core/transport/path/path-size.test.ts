@@ -57,7 +57,7 @@ t.test("one lost probe of several does not end the search", async (t) => {
   t.equal(size.bytes, bytes);
 });
 
-t.test("packets above the first size that vanish again and again make a black hole", async (t) => {
+t.test("repeated loss of packets above the initial size indicates an MTU black hole", async (t) => {
   const size = new PathSize(1200, () => 1472);
   search(size, 1472, 0);
   const lose = (fromMs: number, toMs: number, stepMs: number) => {
@@ -89,7 +89,7 @@ t.test("a probe that arrives only as IP fragments does not count", async (t) => 
 });
 
 t.test(
-  "a size is given up when the machine begins to split its packets, but not for a few others",
+  "a size is abandoned when the kernel fragments its packets, but not for occasional fragmentation",
   async (t) => {
     let fragmented = 0;
     const size = new PathSize(

@@ -4,7 +4,7 @@ import { PathTally } from "../../../../src/core/transport/path/path-tally.ts";
 
 const large = (sentMs: number) => Object.assign(new SentPacket(), { bytes: 1200, sentMs });
 
-t.test("a large packet's loss points to the MTU only if none as new has arrived", async (t) => {
+t.test("a large packet's loss points to the MTU only if no equally recent one has arrived", async (t) => {
   const tally = new PathTally(1200);
   tally.onAcked(large(5));
   for (const sentMs of [4, 5, 6]) tally.onLost(large(sentMs));

@@ -17,7 +17,7 @@ const MEASURED: readonly (readonly [number, number])[] = [
   [61_440, 64_000],
 ];
 
-t.test("the charge is never below what the kernel was seen to take, and close to it", async (t) => {
+t.test("the estimated buffer charge closely matches what the kernel was measured to use", async (t) => {
   for (const [bytes, measured] of MEASURED) {
     t.ok(chargeOf(bytes) >= measured * 0.99, `${bytes}: ${chargeOf(bytes)}`);
     t.ok(chargeOf(bytes) <= measured * 1.1, `${bytes}: ${chargeOf(bytes)}`);
@@ -36,7 +36,7 @@ t.test("a window holds several datagrams of the size chosen for it", async (t) =
   }
 });
 
-t.test("large datagrams stay on the host, and within what the peer takes", async (t) => {
+t.test("large datagrams are used only on the same host, and within the peer's limit", async (t) => {
   const peer = { windowBytes: 2 ** 20, datagramBytesMax: 61_440 };
   t.equal(datagramBytesFor({ ...peer, isSameHost: true }), 61_440);
   t.equal(datagramBytesFor({ ...peer, isSameHost: false }), 1200);

@@ -24,7 +24,7 @@ t.test("invalid events are refused", async (t) => {
   t.equal(decoded([EVENT], 0), "next revision 0 is not a positive integer");
 });
 
-t.test("a page of more events than a page may hold is refused before it costs memory", async (t) => {
+t.test("a page with too many events is refused before memory is allocated", async (t) => {
   const tooMany = Array.from({ length: EVENTS_PAGE_MAX + 10 }, () => EVENT);
   t.match(decoded(tooMany), /more than \d+ fields/);
   const history = { ...HEAD, more: false, events: tooMany };

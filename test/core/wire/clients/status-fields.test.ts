@@ -54,7 +54,7 @@ t.test("a status describes its own node, not the one that forwarded it", async (
   t.strictSame(decodeReply(encodeReply(replied(STATUS))), replied(STATUS));
 });
 
-t.test("a status that no node gives is refused with a reason", async (t) => {
+t.test("an invalid status is refused with a reason", async (t) => {
   const peer = { name: "n2", up: true, rttMs: 1, loss: 0 };
   const bad: readonly [Partial<NodeStatus>, RegExp][] = [
     [{ id: 0 as NodeId }, /node 0/],
@@ -87,13 +87,13 @@ const MEASURES: NodeMeasures = {
 const through = (measures: NodeMeasures): NodeMeasures =>
   measuresField(kvd.NodeMeasures.decode(kvd.NodeMeasures.encode(measuresBody(measures)).finish()));
 
-t.test("measures come out as they went in", async (t) => {
+t.test("metrics round-trip", async (t) => {
   t.strictSame(through(MEASURES), MEASURES);
   const none = { wallMs: 0, figures: new Map(), settings: new Map(), timings: new Map() };
   t.strictSame(measuresField({}), none);
 });
 
-t.test("measures that no node gives are refused with a reason", async (t) => {
+t.test("invalid metrics are refused with a reason", async (t) => {
   const many = new Map(Array.from({ length: 257 }, (_, index) => [`f${index}`, 1]));
   const bad: readonly [Partial<NodeMeasures>, RegExp][] = [
     [{ wallMs: -1 }, /wall clock -1/],

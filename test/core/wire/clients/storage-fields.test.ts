@@ -29,7 +29,7 @@ t.test("an invalid slot is refused", async (t) => {
   t.match(passedSlots({ ...ITEM, operations: new Map(many) }), /a slot lists too many operations: 65/);
 });
 
-t.test("a page of more slots than a page may hold is refused before it is decoded", async (t) => {
+t.test("a page with too many slots is refused before it is decoded", async (t) => {
   t.match(passedSlots(...Array.from({ length: LOG_PAGE_SLOTS_MAX }, () => ITEM)), { kind: "log" });
   t.match(passedSlots(...Array.from({ length: LOG_PAGE_SLOTS_MAX + 9 }, () => ITEM)), /fields/);
 });
@@ -42,7 +42,7 @@ function passedHash(hash: number | undefined): unknown {
   return typeof reply === "string" ? reply : reply.body;
 }
 
-t.test("a hash of zero is not one that is unknown", async (t) => {
+t.test("a zero hash is distinct from an unknown hash", async (t) => {
   t.match(passedHash(0), { at: 2, state: { hash: 0, keys: 1 } });
   t.match(passedHash(undefined), { at: 2, state: undefined });
   t.match(passedHash(Number.MAX_SAFE_INTEGER), { state: { hash: Number.MAX_SAFE_INTEGER } });

@@ -22,7 +22,7 @@ const WHO: RequestIdentity = {
 };
 const PUT: Operation = { kind: "put", key: Uint8Array.of(1), value: Uint8Array.of(2), previous: false };
 
-t.test("a command comes back as it was sent", async () => {
+t.test("a command round-trips", async () => {
   fc.assert(
     fc.property(identity, operation, (identity, operation) => {
       const command = decodeCommand(encodeCommand(identity, operation));
@@ -33,7 +33,7 @@ t.test("a command comes back as it was sent", async () => {
   );
 });
 
-t.test("the same operation gives the same payload, another one another", async (t) => {
+t.test("equal operations have equal payloads, and different operations different ones", async (t) => {
   const payload = (operation: Operation, sequence: number) => {
     const command = decodeCommand(encodeCommand({ ...WHO, sequence }, operation));
     if (typeof command === "string") throw new Error(command);
@@ -68,7 +68,7 @@ t.test("the codec leaves the size limits of keys and values to validation", asyn
   t.ok(typeof command !== "string" && isDeepStrictEqual(command.operation, operation));
 });
 
-t.test("a command that no client writes is refused with a reason", async (t) => {
+t.test("an invalid command is refused with a reason", async (t) => {
   const bad: readonly [Partial<RequestIdentity>, RegExp][] = [
     [{ client: new Uint8Array(15) }, /client id has 15 bytes/],
     [{ client: new Uint8Array(0) }, /client id has 0 bytes/],
@@ -102,7 +102,7 @@ t.test("a command that no client writes is refused with a reason", async (t) => 
   );
 });
 
-t.test("damaged commands and batches are refused, not thrown over", async (t) => {
+t.test("corrupt commands and batches are refused without throwing", async (t) => {
   const commands = fc
     .sample(fc.tuple(identity, operation), { numRuns: 200 })
     .map(([identity, operation]) => encodeCommand(identity, operation));

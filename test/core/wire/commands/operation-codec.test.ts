@@ -19,7 +19,7 @@ function written(type: number, write: (writer: protobuf.Writer) => void): Uint8A
   return writer.finish();
 }
 
-t.test("every operation comes back as it was sent", async (t) => {
+t.test("every operation round-trips", async (t) => {
   const seen = new Set<string>();
   fc.assert(
     fc.property(operation, (operation) => {
@@ -31,7 +31,7 @@ t.test("every operation comes back as it was sent", async (t) => {
   t.equal(seen.size, OPERATIONS.length);
 });
 
-t.test("damaged operations are refused, not thrown over", async (t) => {
+t.test("corrupt operations are refused without throwing", async (t) => {
   survivesDamage(t, decode, fc.sample(operation, { numRuns: 300 }).map(encodeOperation));
 });
 
@@ -101,7 +101,7 @@ t.test("unknown parts from a newer client are refused with a reason", async (t) 
   for (const [bytes, reason] of unknown) t.match(decode(bytes), reason);
 });
 
-t.test("a flood of empty fields is refused before it costs its memory", async (t) => {
+t.test("a flood of empty fields is refused before memory is allocated", async (t) => {
   const flood = (type: number, tag: number): Uint8Array =>
     written(type, (writer) => {
       for (let count = 0; count < 1_000_000; count++) writer.uint32(tag).uint32(0);
@@ -110,7 +110,7 @@ t.test("a flood of empty fields is refused before it costs its memory", async (t
   for (const tag of [10, 18, 26]) t.match(decode(flood(6, tag)), /more than 1001 fields/);
 });
 
-t.test("one more than the limit is still read, so that it can be explained", async (t) => {
+t.test("a list one entry over the limit is decoded, so that validation can explain the error", async (t) => {
   const entries = Array.from({ length: 10_001 }, () => ({ key: KEY, value: KEY }));
   t.match(decode(encodeOperation({ kind: "put-all", entries })), {
     kind: "put-all",

@@ -15,7 +15,7 @@ function roundTrip(result: Result): Result | string {
   return reply.body.kind === "result" ? reply.body.result : "no result";
 }
 
-t.test("every result comes back as it was sent", async (t) => {
+t.test("every result round-trips", async (t) => {
   const seen = new Set<string>();
   fc.assert(
     fc.property(result, (result) => {
@@ -27,14 +27,14 @@ t.test("every result comes back as it was sent", async (t) => {
   t.equal(seen.size, OPERATIONS.length);
 });
 
-t.test("an empty value and none are two things", async () => {
+t.test("an empty value is distinct from a missing one", async () => {
   const record = { createRevision: 1, modRevision: 1, version: 1 };
   const modified = { kind: "modify", revision: 1, changed: true, ...record, previous: undefined } as const;
   for (const value of [new Uint8Array(0), undefined])
     deepStrictEqual(roundTrip({ ...modified, value }), { ...modified, value });
 });
 
-t.test("a result that no node writes is refused with a reason", async (t) => {
+t.test("an invalid result is refused with a reason", async (t) => {
   const record = { createRevision: 1, modRevision: 1, version: 1, value: undefined, previous: undefined };
   const bad: readonly (readonly [Result, RegExp])[] = [
     [{ kind: "put-all", revision: 1, count: -1 }, /count -1/],

@@ -16,14 +16,14 @@ const txn = (parts: Partial<OperationOf<"txn">>): OperationOf<"txn"> => ({
 });
 const roundTrip = (made: OperationOf<"txn">) => decodeBytes(encodeOperation(made), readOperation);
 
-t.test("an open range and one that ends before every key are two things", async () => {
+t.test("an open-ended range is distinct from one with an empty end", async () => {
   for (const end of [undefined, new Uint8Array(0)]) {
     const made = txn({ steps: [{ kind: "delete-range", start: KEY, end }] });
     deepStrictEqual(roundTrip(made), made);
   }
 });
 
-t.test("the lists keep their order and their sides", async () => {
+t.test("steps keep their order and their branch", async () => {
   const steps: TxnStep[] = ["a", "b", "c"].map((key) => ({
     kind: "get",
     key: new TextEncoder().encode(key),
@@ -32,7 +32,7 @@ t.test("the lists keep their order and their sides", async () => {
   deepStrictEqual(roundTrip(made), made);
 });
 
-t.test("a compare that no client writes is refused with a reason", async (t) => {
+t.test("an invalid compare is refused with a reason", async (t) => {
   const bad: readonly (readonly [Compare, RegExp])[] = [
     [{ target: "version", key: KEY, relation: "=", number: -1 }, /number -1/],
     [{ target: "version", key: KEY, relation: "=", number: 0.5 }, /number 0.5/],

@@ -108,7 +108,7 @@ t.test(
   },
 );
 
-t.test("whatever it reads of a changed or cut batch, the general decoder reads the same", async () => {
+t.test("whatever it decodes from a mutated or truncated batch matches the general decoder", async () => {
   for (const bytes of variantsOf(BATCH)) {
     const batch = readFastBatch(bytes, decodeCommand);
     if (batch !== undefined) deepStrictEqual(batch, decodeBatch(concatBytes([UNKNOWN, bytes])));

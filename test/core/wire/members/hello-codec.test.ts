@@ -13,7 +13,7 @@ import { fc } from "../../../framework/fast-check.ts";
 import { hello, helloReply } from "../../../framework/fixtures/hello-arbitraries.ts";
 import { survivesDamage } from "../../../framework/fixtures/hostile-bytes.ts";
 
-t.test("hellos and their answers come back as they were sent", async () => {
+t.test("hellos and their replies round-trip", async () => {
   fc.assert(
     fc.property(hello, (hello) => deepStrictEqual(decodeHello(encodeHello(hello)), hello)),
     { numRuns: 300 },
@@ -61,7 +61,7 @@ t.test("a member without an identity is refused with a reason", async (t) => {
   t.match(decodeHello(encodeHello({ kind: "client", clusterId: new Uint8Array(3) })), /cluster id has 3/);
 });
 
-t.test("damaged hellos are refused, not thrown over", async (t) => {
+t.test("corrupt hellos are refused without throwing", async (t) => {
   survivesDamage(t, decodeHello, fc.sample(hello, { numRuns: 200 }).map(encodeHello));
   survivesDamage(t, decodeHelloReply, fc.sample(helloReply, { numRuns: 200 }).map(encodeHelloReply));
 });

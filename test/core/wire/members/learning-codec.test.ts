@@ -6,7 +6,7 @@ import { decodePeer, encodePeer } from "../../../../src/core/wire/members/peer-c
 const GROUP = 0 as GroupId;
 const at = (value: number): Slot => value as Slot;
 
-t.test("a page of chosen values or a read index that no member sends is refused with a reason", async (t) => {
+t.test("an invalid page of chosen values or read index is refused with a reason", async (t) => {
   const noop = { kind: "noop", bytes: new Uint8Array(0) } as const;
   const page = { kind: "chosen", from: at(1), values: [noop], learned: at(2), firstKept: at(1) } as const;
   const bad: readonly [string, Message, RegExp][] = [
@@ -24,7 +24,7 @@ t.test("a page of chosen values or a read index that no member sends is refused 
   for (const [title, message, reason] of bad) t.match(decodePeer(encodePeer(GROUP, message)), reason, title);
 });
 
-t.test("a refused read index has none", async (t) => {
+t.test("a refused read index is distinct from index 0", async (t) => {
   const refused: Message = { kind: "read-index-reply", id: 3, index: undefined };
   const granted: Message = { kind: "read-index-reply", id: 3, index: at(0) };
   for (const message of [refused, granted]) {

@@ -34,7 +34,7 @@ const membership: fc.Arbitrary<Membership> = fc
     }),
   );
 
-t.test("a membership comes back as it was written", async () => {
+t.test("a membership round-trips", async () => {
   fc.assert(
     fc.property(membership, (membership) => {
       deepStrictEqual(decodeMembership(encodeMembership(membership)), membership);
@@ -43,7 +43,7 @@ t.test("a membership comes back as it was written", async () => {
   );
 });
 
-t.test("a membership entry comes back as it was written, and damaged ones are refused", async (t) => {
+t.test("a membership entry round-trips, and corrupt ones are refused", async (t) => {
   const entry = shape({ replaces: fc.integer({ min: 1 }), membership });
   fc.assert(
     fc.property(entry, (entry) => {
@@ -56,12 +56,12 @@ t.test("a membership entry comes back as it was written, and damaged ones are re
   t.match(MEMBERSHIP_CODEC.decode(new Uint8Array([9, 0, 0, 0, 0, 0, 0, 0xf0, 0x3f])), /without a membership/);
 });
 
-t.test("bytes that kvd would have written otherwise are refused", async (t) => {
+t.test("a non-canonical encoding is refused", async (t) => {
   const bytes = encodeMembership(of({}));
   t.match(decodeMembership(new Uint8Array([...bytes, 0xf8, 0x7f, 1])), /not in its canonical encoding/);
 });
 
-t.test("a membership that cannot be is refused with a reason", async (t) => {
+t.test("an invalid membership is refused with a reason", async (t) => {
   const bad: readonly [Membership, RegExp][] = [
     [{ ...of({}), epoch: 0 }, /epoch 0/],
     [{ epoch: 1, members: [], nextNodeId: 1 }, /no voter/],
@@ -77,7 +77,7 @@ t.test("a membership that cannot be is refused with a reason", async (t) => {
   for (const [membership, reason] of bad) t.match(decodeMembership(encodeMembership(membership)), reason);
 });
 
-t.test("damaged memberships are refused, not thrown over", async (t) => {
+t.test("corrupt memberships are refused without throwing", async (t) => {
   survivesDamage(t, decodeMembership, fc.sample(membership, { numRuns: 100 }).map(encodeMembership));
 });
 

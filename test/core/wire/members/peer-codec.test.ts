@@ -14,7 +14,7 @@ const GROUP = 0 as GroupId;
 const BALLOT = 1025 as Ballot;
 const at = (value: number): Slot => value as Slot;
 
-t.test("every message comes back as it was sent", async (t) => {
+t.test("every message round-trips", async (t) => {
   const seen = new Set<string>();
   fc.assert(
     fc.property(group, message, amount, (group, message, timeMs) => {
@@ -63,7 +63,7 @@ t.test("payloads made one after the other do not share memory", async (t) => {
   t.same(first, copy);
 });
 
-t.test("a minus zero does not get in", async (t) => {
+t.test("negative zero is never decoded", async (t) => {
   const decoded = decodePeer(encodePeer(GROUP, { kind: "fetch", from: at(-0) }));
   t.ok(typeof decoded !== "string" && decoded.message.kind === "fetch" && Object.is(decoded.message.from, 0));
 });
@@ -75,7 +75,7 @@ t.test("a payload that is not a member's message is refused", async (t) => {
   t.match(decodePeer(new Uint8Array(5 * 1024 * 1024)), /bytes are more than/);
 });
 
-t.test("a field of a newer version is passed over", async (t) => {
+t.test("a field from a newer version is ignored", async (t) => {
   const payload = encodePeer(GROUP, { kind: "fetch", from: at(9) });
   const newer = new Uint8Array([...payload, 0xf8, 0x7f, 1]);
   const message = { kind: "fetch", from: 9 };
@@ -89,7 +89,7 @@ t.test("a field of a newer version is passed over", async (t) => {
   });
 });
 
-t.test("damaged payloads are refused, not thrown over", async (t) => {
+t.test("corrupt payloads are refused without throwing", async (t) => {
   const samples = fc.sample(message, { numRuns: 400 }).map((sample) => encodePeer(GROUP, sample));
   survivesDamage(t, decodePeer, samples);
 });

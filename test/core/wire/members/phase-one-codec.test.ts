@@ -7,7 +7,7 @@ const GROUP = 0 as GroupId;
 const BALLOT = 1025 as Ballot;
 const at = (value: number): Slot => value as Slot;
 
-t.test("a promise, a reject or a vote that no member sends is refused with a reason", async (t) => {
+t.test("an invalid promise, reject or vote is refused with a reason", async (t) => {
   const reject = { kind: "reject", ballot: BALLOT, promised: BALLOT, of: "prepare" } as const;
   const vote = { kind: "pre-vote", ballot: BALLOT, learned: at(1) } as const;
   const prepare = { kind: "prepare", ballot: BALLOT, from: at(1), handOver: 0 as Ballot } as const;

@@ -17,7 +17,7 @@ t.test("an accept carries the forwarded writes of its batch", async (t) => {
   t.match(decoded(0), /member/);
 });
 
-t.test("an accept, its answer and a heartbeat that no member sends are refused with a reason", async (t) => {
+t.test("an invalid accept, accept reply or heartbeat is refused with a reason", async (t) => {
   const accept = { kind: "accept", ballot: BALLOT, slot: at(3), chosen: at(2), value: NOOP() } as const;
   const heartbeat: Message = {
     kind: "heartbeat",

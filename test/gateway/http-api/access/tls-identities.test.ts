@@ -89,7 +89,7 @@ async function serve(t: Test, ca: string, more = {}) {
   return { gateway, clock, caller, accepted, refused, port, sweep: () => sweep() };
 }
 
-t.test("an intermediate authority accepts only its own clients, with or without its root", async (t) => {
+t.test("an intermediate CA accepts only its own clients, with or without its root", async (t) => {
   for (const ca of [`${ours.certificate}`, ours.chain, pem]) {
     const { caller } = await serve(t, ca);
     t.match(await caller(issue("client", "app", ours))(), ACCEPTED);
@@ -141,18 +141,15 @@ t.test("requests and streams end when any certificate of the chain expires", asy
   }
 });
 
-t.test(
-  "an authority that is taken out loses its open connections, and the other keeps its own",
-  async (t) => {
-    const { caller, gateway } = await serve(t, `${sibling.certificate}${ours.chain}`);
-    const [stays, goes] = [caller(issue("client", "app", ours)), caller(issue("client", "app", sibling))];
-    for (const ask of [stays, goes]) t.match(await ask(), ACCEPTED);
-    gateway.renewTls({ cert: pem, key: pem, ca: ours.chain });
-    t.match(await stays(), ACCEPTED);
-    t.match(await goes(), /^401 .*no longer trusted/);
-    t.match(await goes(), /^401 /);
-  },
-);
+t.test("removing a CA closes its clients' connections, but not those of another CA", async (t) => {
+  const { caller, gateway } = await serve(t, `${sibling.certificate}${ours.chain}`);
+  const [stays, goes] = [caller(issue("client", "app", ours)), caller(issue("client", "app", sibling))];
+  for (const ask of [stays, goes]) t.match(await ask(), ACCEPTED);
+  gateway.renewTls({ cert: pem, key: pem, ca: ours.chain });
+  t.match(await stays(), ACCEPTED);
+  t.match(await goes(), /^401 .*no longer trusted/);
+  t.match(await goes(), /^401 /);
+});
 
 t.test("a revoked certificate loses its open connections, and opens no new one", async (t) => {
   const { caller, gateway } = await serve(t, root.chain);
@@ -166,7 +163,7 @@ t.test("a revoked certificate loses its open connections, and opens no new one",
   t.match(await callers[2](), ACCEPTED);
 });
 
-t.test("neither a certificate nor half a list passes for a revocation list", async (t) => {
+t.test("a certificate or a truncated CRL is not accepted as a CRL", async (t) => {
   for (const der of [ours.certificate.raw, revocationList(ours).subarray(0, 90), Buffer.of()])
     t.throws(() => new Revocations([der]), RangeError);
 });

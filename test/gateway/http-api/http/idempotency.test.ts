@@ -10,7 +10,7 @@ import { simulatedGateway } from "../simulated-gateway.ts";
 const crypto = { sha256: (bytes: Uint8Array) => new Uint8Array(createHash("sha256").update(bytes).digest()) };
 const key = (text: string) => ({ "idempotency-key": text });
 
-t.test("a repeat under the same key is answered the same, and changes nothing", async (t) => {
+t.test("a retry with the same key gets the same response, and changes nothing", async (t) => {
   const { ask, world } = simulatedGateway(t);
   const incr = (text: string) => ask("POST /kv/rmw?key=n&op=incr", { headers: key(text) });
   const first = await incr("one");
@@ -24,7 +24,7 @@ t.test("a repeat under the same key is answered the same, and changes nothing", 
   t.equal(world.revision, 3);
 });
 
-t.test("a repeat of what was refused is refused the same, even if it would hold by now", async (t) => {
+t.test("a retry of a failed condition gets the same refusal, even if the condition now holds", async (t) => {
   const { ask, world } = simulatedGateway(t);
   const put = () => ask("PUT /v1/kv/a", { body: "x", headers: { ...key("k"), "if-match": '"2"' } });
   t.match(await put(), { status: 412 });
@@ -47,7 +47,7 @@ t.test("the same key with another request is a 422, and changes nothing", async 
   t.equal(world.revision, 1);
 });
 
-t.test("a range that is deleted under a key is deleted once", async (t) => {
+t.test("a range delete with an idempotency key is applied once", async (t) => {
   const { ask } = simulatedGateway(t);
   const fill = () => ask("POST /kv/set-multi", { body: '{"r/a":"","r/b":""}' });
   const clear = () => ask("DELETE /v1/kv?prefix=r/&confirm=2", { headers: key("clear") });

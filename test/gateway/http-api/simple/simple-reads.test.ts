@@ -3,7 +3,7 @@ import { SIMPLE_READS } from "../../../../src/gateway/http-api/simple/simple-rea
 import { command, put } from "../../../framework/fixtures/test-state.ts";
 import { simulatedGateway } from "../simulated-gateway.ts";
 
-t.test("a key is read by its name, with all that is known of it", async (t) => {
+t.test("a key is read by name, with all its metadata", async (t) => {
   const { ask } = simulatedGateway(t);
   t.same(
     SIMPLE_READS.map(({ path }) => path),
@@ -45,7 +45,7 @@ t.test("binary data travels as explicit base64", async (t) => {
   t.same((await ask("GET /kv/keys?encoding=base64")).json["keys_b64"], ["AA==", "/wA="]);
 });
 
-t.test("keys come in pages, and the pages are all of them", async (t) => {
+t.test("keys are paginated, and the pages cover all of them", async (t) => {
   const { ask } = simulatedGateway(t);
   const items = Object.fromEntries(Array.from({ length: 25 }, (_, index) => [`k/${index + 10}`, "x"]));
   await ask("POST /kv/set-multi", { body: JSON.stringify({ ...items, other: "y" }) });

@@ -37,7 +37,7 @@ t.test("a lease is granted, kept alive, shown and ended with its keys", async (t
   t.match(await ask("PUT /v1/leases/1"), { status: 405, headers: { allow: "DELETE, GET" } });
 });
 
-t.test("a lease of etcd is known by its id of 63 bits, as a number or as text", async (t) => {
+t.test("an etcd lease is found by its 63-bit id, as a number or as text", async (t) => {
   const { ask, world } = simulatedGateway(t);
   const client = world.client();
   t.teardown(() => client.close());

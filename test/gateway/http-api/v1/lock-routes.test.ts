@@ -103,7 +103,7 @@ t.test("a repeated release with an idempotency key returns its first response", 
   t.match((await ask(`GET ${LOCK}`)).json, { held: true });
 });
 
-t.test("a ttl has a lease granted, which ends with a refusal", async (t) => {
+t.test("a ttl grants a lease, which is revoked if the lock is refused", async (t) => {
   const { ask } = simulatedGateway(t);
   const { status, json } = await ask(`POST ${LOCK}`, body({ ttl: "30s", wait: "1s" }));
   t.equal(status, 200);
@@ -140,7 +140,7 @@ t.test("a waiter whose granted lease ends queues again, until its wait is over",
   }
 });
 
-t.test("a write under the fence is done only while the lock is held", async (t) => {
+t.test("a fenced write is applied only while the lock is held", async (t) => {
   const { ask } = simulatedGateway(t);
   const mine = await lease(ask);
   const { json } = await ask(`POST ${LOCK}`, body({ lease: mine }));

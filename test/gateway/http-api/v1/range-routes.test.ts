@@ -11,7 +11,7 @@ async function filled(ask: Ask, count: number): Promise<readonly string[]> {
   return keys;
 }
 
-t.test("a range comes in pages, each with a link to the next", async (t) => {
+t.test("a range is paginated, and each page links to the next", async (t) => {
   const { ask } = simulatedGateway(t);
   t.equal(RANGE_ROUTES.length, 2);
   const keys = await filled(ask, 25);
@@ -38,7 +38,7 @@ t.test("a range comes in pages, each with a link to the next", async (t) => {
   t.match(await ask("GET /v1/kv?prefix=k/&start=a"), { status: 400 });
 });
 
-t.test("a range of the past stays there from page to page, deleted keys included", async (t) => {
+t.test("a historical range keeps its revision across pages, including keys deleted since", async (t) => {
   const { ask } = simulatedGateway(t);
   const keys = await filled(ask, 25);
   await ask("POST /kv/set?key=k/00003&value=changed");
@@ -66,7 +66,7 @@ t.test("a range of the past stays there from page to page, deleted keys included
   t.match(await ask("GET /kv/keys?prefix=k/&revision=1"), { status: 400 });
 });
 
-t.test("a range whose past is forgotten says from where on there is any", async (t) => {
+t.test("a compacted range reports the oldest available revision", async (t) => {
   const { ask, world } = simulatedGateway(t);
   const client = world.client();
   await filled(ask, 5);
@@ -124,7 +124,7 @@ t.test("a failed stream ends with the reason, and does not look complete", async
   t.match(await ask("GET /v1/kv?prefix=k/&timeout=500ms", { headers }), { status: 503 });
 });
 
-t.test("a range is deleted when it holds what was confirmed, and only then", async (t) => {
+t.test("a range is deleted only if it matches what was confirmed", async (t) => {
   const { ask, world } = simulatedGateway(t);
   await filled(ask, 5);
   t.same((await ask("DELETE /v1/kv?prefix=k/&dry_run=true")).json, { count: 5, revision: 1 });

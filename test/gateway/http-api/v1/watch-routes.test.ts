@@ -26,7 +26,7 @@ async function streamed(
   return payload;
 }
 
-t.test("a poll answers with what there is, and where the next one begins", async (t) => {
+t.test("a poll returns the available events and the next revision", async (t) => {
   const { ask } = simulatedGateway(t);
   t.equal(WATCH_ROUTE.path, "/v1/watch");
   await filled(ask);
@@ -114,7 +114,7 @@ t.test("a position that the cluster has not reached is reset, unless the client 
   t.match(await ask("GET /v1/watch?prefix=&from=9&wait=1ms"), { status: 200, json: { next: 9 } });
 });
 
-t.test("lines are changes and progress", async (t) => {
+t.test("an NDJSON watch streams one change per line", async (t) => {
   const simulated = simulatedGateway(t);
   await filled(simulated.ask);
   const text = await streamed(simulated, "/v1/watch?key=a&from=1", { accept: "application/x-ndjson" });
@@ -136,7 +136,7 @@ t.test("an invalid watch is refused", async (t) => {
   t.match(await ask("GET /v1/watch?key=a", { headers: { ...SSE, "last-event-id": "x" } }), { status: 400 });
 });
 
-t.test("a key's history comes newest first, in pages, and old records can be read", async (t) => {
+t.test("a key's history is paginated newest first, and old records can be read", async (t) => {
   const { ask } = simulatedGateway(t);
   for (const value of ["1", "2", "3"]) await ask(`PUT /v1/kv/a/b`, { body: value });
   await ask("DELETE /v1/kv/a/b");

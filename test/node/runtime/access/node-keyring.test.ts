@@ -18,7 +18,7 @@ function after(...changes: readonly KeyChange[]): NodeKeys {
   return changes.reduce((keys, change) => changedKeys(keys, change, deps), START);
 }
 
-t.test("a cluster key is taken, then used, then the only one, however often each step is made", async (t) => {
+t.test("a cluster key is added, activated and made the only one, and each step is idempotent", async (t) => {
   const [add, use, keep] = (["add-cluster-key", "use-cluster-key", "keep-cluster-key"] as const).map(
     (kind): KeyChange => ({ kind, key: key(2) }),
   ) as [KeyChange, KeyChange, KeyChange];
@@ -36,7 +36,7 @@ t.test("a rotation that was interrupted at any step is followed by another", asy
   t.same(fills(after({ kind: "use-cluster-key", key: key(2) }, another).clusterKeys), [2, 1, 3]);
 });
 
-t.test("the pair that the others know stays, however many are made after it", async (t) => {
+t.test("the key pair that other members know is kept, however many newer ones are generated", async (t) => {
   const many = after(...Array.from({ length: 40 }, () => ({ kind: "new-pair" }) as const));
   t.equal(many.pairs[0], first);
   t.equal(many.pairs.at(-1)?.publicKey[0], 41);

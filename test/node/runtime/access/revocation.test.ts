@@ -5,7 +5,7 @@ import { credentialsOf, KeyedCluster } from "../../../framework/simulation/keyed
 
 const textOf = (bytes: Uint8Array | undefined): string => new TextDecoder().decode(bytes);
 
-t.test("a principal that is made again has no lease of the earlier one", async (t) => {
+t.test("a re-created principal does not inherit the leases of the earlier one", async (t) => {
   const cluster = new KeyedCluster();
   const first = await cluster.principal(newToken("web"), "old/");
   const { leaseId } = await cluster.ended(first.grantLease({ ttlMs: 600_000 }));

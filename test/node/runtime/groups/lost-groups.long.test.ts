@@ -65,7 +65,7 @@ async function fiveNodes() {
 }
 
 t.test(
-  "a move to a group without a majority is cancelled, and the group deletes its copy when it returns",
+  "a move to a group without a majority is canceled, and the group deletes its copy when it returns",
   async (t) => {
     const { cluster, ended, node, change, assign, failAt, entries } = await fiveNodes();
     await failAt(ONE, ROOT_GROUP, "offered");

@@ -40,7 +40,7 @@ async function started() {
   return { ...world, set, write, poll, lastMove, first: leader(), other: node((leader().id % 3) + 1) };
 }
 
-t.test("a preferred member gets the lead of an idle cluster, also after its restart", async (t) => {
+t.test("a preferred member becomes leader of an idle cluster, even after its restart", async (t) => {
   const { cluster, client, ended, set, leader, first, other, lastMove } = await started();
   await t.rejects(set({ preferred: ["n9"] }), /no member is named 'n9'/);
   await set({ preferred: [other.name] });
@@ -59,7 +59,7 @@ t.test("a preferred member gets the lead of an idle cluster, also after its rest
   t.equal(leader().name, other.name, "until the setting is set again");
 });
 
-t.test("a distant member is not sick, and leads if it is preferred", async (t) => {
+t.test("a distant member is not degraded, and leads if it is preferred", async (t) => {
   const { cluster, set, write, other, poll } = await started();
   for (const { name } of cluster.members) {
     cluster.network.slowDown(name, other.name, 40);
@@ -71,7 +71,7 @@ t.test("a distant member is not sick, and leads if it is preferred", async (t) =
   t.same(degradedMembers(await poll()), []);
 });
 
-t.test("a preferred member does not lead while its loss comes and goes", async (t) => {
+t.test("a preferred member does not lead while it has intermittent packet loss", async (t) => {
   const { cluster, set, write, first, poll, lastMove } = await started();
   await set({ preferred: [first.name] });
   cluster.network.makeLossy(first.host, 0.3);
@@ -88,7 +88,7 @@ t.test("a preferred member does not lead while its loss comes and goes", async (
   t.same(degradedMembers(await poll()), []);
 });
 
-t.test("a slow leader stays while moves for speed are off", async (t) => {
+t.test("a slow leader stays while automatic transfers for speed are off", async (t) => {
   const { cluster, set, write, first, leader } = await started();
   await set({ movesForSpeed: false });
   for (const { name } of cluster.members) cluster.network.slowDown(first.name, name, 80);

@@ -24,12 +24,12 @@ t.test("a joining node uses the members in its file until its log knows more", a
   );
 });
 
-t.test("a log that knows more than the file is believed at once", async (t) => {
+t.test("a log with a newer membership than the file takes effect immediately", async (t) => {
   const later = without(JOINED, n(2));
   t.equal(new Roster({ joined: JOINED }, later).membership, later);
 });
 
-t.test("a node knows its name and address from what it was made from", async (t) => {
+t.test("a node finds its own member in the initial membership, or in the one that it joined", async (t) => {
   const identity = { clusterId: new Uint8Array(32), incarnation: new Uint8Array(16), genesis: GENESIS };
   t.match(ownMember({ ...identity, node: n(1) }), { name: "n1" });
   t.match(ownMember({ ...identity, node: n(3), joined: JOINED }), { name: "n3" });
@@ -40,7 +40,7 @@ const THREE = membershipOf(3);
 const [FIRST] = THREE.members;
 const NEW = { host: "10.1.0.1", port: 7400 };
 
-t.test("a member that moved while all were down is sought at its new address", async (t) => {
+t.test("a member whose address changed while all were down is contacted at the new one", async (t) => {
   const from = FIRST?.address ?? NEW;
   const roster = new Roster({}, THREE, [{ name: "n1", from, to: NEW }]);
   t.equal(roster.hasMoved, true);

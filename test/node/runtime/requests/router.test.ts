@@ -287,7 +287,7 @@ t.test("a read is allowed only if its whole range is within the prefix", async (
   );
 });
 
-t.test("a change takes the right to its keys, and its leases are made its own", async (t) => {
+t.test("a write needs permission for its keys, and a restricted principal owns its leases", async (t) => {
   const bench = new Bench();
   t.equal(bench.change(put("app/a")), "done");
   t.match(bench.admitted, { kind: "put" });
@@ -317,7 +317,7 @@ t.test("only members forward, and the leader checks the principal again", async 
   t.same(bench.done, []);
 });
 
-t.test("a node that does not lead names the principal to the one that does", async (t) => {
+t.test("a follower forwards the principal's id to the leader", async (t) => {
   const bench = new Bench();
   bench.isLeading = false;
   t.equal(bench.change(put("b")), "forbidden");
@@ -329,7 +329,7 @@ t.test("a node that does not lead names the principal to the one that does", asy
   t.match(bench.forwarded[1], { forwarded: true, principal: undefined });
 });
 
-t.test("refusals are counted, and a flood of them is few lines", async (t) => {
+t.test("refusals are counted, and a flood of them logs only a few lines", async (t) => {
   const bench = new Bench();
   for (let times = 0; times < 50; times++) bench.change(put("b"));
   t.same(bench.lines, ["request_forbidden"]);
@@ -338,14 +338,14 @@ t.test("refusals are counted, and a flood of them is few lines", async (t) => {
   t.equal(bench.lines.length, 2);
 });
 
-t.test("a link that was opened with a secret before the last one has no rights any more", async (t) => {
+t.test("a link that was opened with an outdated secret has no permissions", async (t) => {
   const bench = new Bench();
   t.equal(bench.change(put("app/a")), "done");
   bench.remote = { kind: "principal", id: "web", secret: new Uint8Array(32).fill(9) };
   t.equal(bench.change(put("app/a")), "forbidden");
 });
 
-t.test("a request for a dropped group is answered with moved, although home stamps no time", async (t) => {
+t.test("a dropped group's requests fail with moved, even if the root group stamps no time", async (t) => {
   const { router, answers } = new Bench();
   router.onRequest(
     router.arrivalAt(CLIENT),

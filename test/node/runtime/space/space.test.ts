@@ -59,7 +59,7 @@ function watched(limits: Partial<SpaceLimits>, totalBytes = 100_000 * MIB) {
   return { alarms, look, tick, lines, space, now, home, others };
 }
 
-t.test("below the reserve writes are refused, above it they are taken again", async (t) => {
+t.test("writes are refused below the reserve, and accepted again above it", async (t) => {
   const { look, lines } = watched({ reserveBytes: 100 * MIB });
   t.same(look({}), { code: undefined, exhausted: false, alarms: 0 });
   t.same(look({ freeBytes: 100 * MIB - 1 }), { code: "no_space", exhausted: false, alarms: 1 });
@@ -100,7 +100,7 @@ t.test("the quota warns twice before it refuses", async (t) => {
   t.match(lines, [/70 %/, /85 %/, /exhausted/, /85 %/]);
 });
 
-t.test("a write waits while history or log can be freed, but not for ever", async (t) => {
+t.test("a write waits while history or log can be freed, but not forever", async (t) => {
   for (const canFree of [true, false]) {
     const { look, home, lines } = watched({ quotaBytes: 100 * MIB });
     home.reclaimer = { canFree };
@@ -137,7 +137,7 @@ t.test("free pages in both files count as space", async (t) => {
   );
 });
 
-t.test("writes that are still on their way to the disk take their space at once", async (t) => {
+t.test("writes that are not yet on disk count against free space immediately", async (t) => {
   for (const pending of ["proposedBytes", "unflushedBytes", "snapshotBytes"] as const) {
     const { look, home } = watched({}, 200 * MIB);
     t.equal(look({ freeBytes: 30 * MIB }).code, undefined);
@@ -164,7 +164,7 @@ t.test(
   },
 );
 
-t.test("the free pages of one group are no space for another", async (t) => {
+t.test("one group's free pages do not count as space for another", async (t) => {
   const { look, space, others } = watched({ reserveBytes: 100 * MIB });
   const group = 1 as GroupId;
   others.push({ group, spareBytes: 900 * MIB });
@@ -172,7 +172,7 @@ t.test("the free pages of one group are no space for another", async (t) => {
   t.equal(space.refusal(group), undefined);
 });
 
-t.test("the disk is looked at once a second", async (t) => {
+t.test("free disk space is checked once a second", async (t) => {
   const { look, tick, space, now } = watched({ reserveBytes: MIB });
   look({});
   now.freeBytes = 0;

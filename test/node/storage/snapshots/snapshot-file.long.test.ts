@@ -68,7 +68,7 @@ function codeOf(bytes: Uint8Array): string {
   }
 }
 
-t.test("a file gives back what went into it, in pieces of any size", async (t) => {
+t.test("a snapshot file round-trips, read in pieces of any size", async (t) => {
   t.ok(manifest.chunks >= 3);
   for (const pieceBytes of [1000, 4096, 65_536, file.length]) {
     const [first, ...rest] = read(file, pieceBytes);
@@ -126,7 +126,7 @@ t.test("a flipped bit anywhere is found", async (t) => {
   t.equal(counts.get("other_format"), 8, "those of the versions");
 });
 
-t.test("a truncated, overlong or foreign file is refused by name", async (t) => {
+t.test("a truncated, overlong or foreign file is refused with the matching error code", async (t) => {
   for (const length of [8, 20, 100, 600, 5000, file.length - 40, file.length - 1]) {
     t.equal(codeOf(file.subarray(0, length)), "damaged", `${length} bytes`);
   }
@@ -150,7 +150,7 @@ t.test("a file is not finished unless its chunks are intact and match the manife
     });
 });
 
-t.test("extra bytes are found in a piece of their own", async (t) => {
+t.test("trailing data is detected when it arrives in a separate read", async (t) => {
   t.throws(() => read(Buffer.concat([file, file]), file.length), /trailing data/);
 });
 
@@ -164,7 +164,7 @@ t.test("a malformed manifest is refused although its checksum is right", async (
   }
 });
 
-t.test("sound chunks that end within a row are refused", async (t) => {
+t.test("intact chunks that end in the middle of a row are refused", async (t) => {
   async function* contents() {
     for (const item of read(file).slice(0, -1)) if (item.kind === "chunk") yield item.content;
   }

@@ -23,7 +23,7 @@ async function clusterOf(size: number) {
   return { ...world, preferred: present(preferred, "there is a follower"), others, notes, fetch };
 }
 
-t.test("a follower with a full disk is passed over, unless it was named", async (t) => {
+t.test("a follower with a full disk is skipped, unless it was named", async (t) => {
   const { cluster, client, ended, preferred, others, notes, fetch } = await clusterOf(3);
   preferred.storage.fill(60_000);
   await cluster.runFor(3_000);

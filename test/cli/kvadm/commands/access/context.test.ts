@@ -28,7 +28,7 @@ const access = async (options: Record<string, string>, environment: Record<strin
   return [endpoints?.[1], keyFile?.[1]];
 };
 
-t.test("contexts are remembered for this user only, and one of them is in use", async (t) => {
+t.test("contexts are saved for the current user only, and one of them is selected", async (t) => {
   t.match(await context("ls"), { status: 0, stdout: /^NAME/ });
   t.match(await context("add", "prod"), { status: 2, stderr: /-E HOST:PORT/ });
   t.match(await context("add", "a b", "-E", "10.0.0.1"), { status: 2 });
@@ -106,7 +106,7 @@ t.test("a variable that overrides the selected context causes one warning", asyn
   t.equal(await warnings(other, { endpoints: "127.0.0.1" }), "");
 });
 
-t.test("a context that is forgotten is not in use any more", async (t) => {
+t.test("a removed context is no longer selected", async (t) => {
   t.match(await context("rm", "prod"), { status: 0, stderr: /prod was in use/ });
   t.same(await access({}), [undefined, undefined]);
   t.match(await context("rm", "prod"), { status: 2, stderr: /the contexts are lab/ });
@@ -115,7 +115,7 @@ t.test("a context that is forgotten is not in use any more", async (t) => {
   t.match(await readContexts({ environment: HOME }), { current: undefined, all: [{ name: "lab" }] });
 });
 
-t.test("a damaged file is named, and nothing is written over it", async (t) => {
+t.test("a corrupt contexts file is reported and not overwritten", async (t) => {
   const path = contextsPath({ environment: HOME }) ?? "";
   writeFileSync(path, "contexts: 5\n");
   t.match(await context("ls"), { status: 9, stderr: /contexts\.yaml: / });

@@ -16,7 +16,7 @@ const { kvadm } = cluster;
 const PUTS = 60;
 for (let at = 0; at < PUTS; at++) await client.put("key", `${at}`);
 
-t.test("a dry run says what would go, and nothing goes", async (t) => {
+t.test("a dry run reports what it would discard, and discards nothing", async (t) => {
   const told = await kvadm("compact", "--dry-run", "--keep", "10", "-o", "json");
   t.equal(told.status, 0);
   const { kind, nodes } = JSON.parse(told.stdout);
@@ -27,7 +27,7 @@ t.test("a dry run says what would go, and nothing goes", async (t) => {
   t.ok(again.nodes[0].slots >= nodes[0].slots);
 });
 
-t.test("every node drops its log, down to what was to be kept, and says what it freed", async (t) => {
+t.test("every node truncates its log to the requested length, and reports the freed space", async (t) => {
   const { status, stdout, stderr } = await kvadm("compact", "--keep", "10", "-o", "json");
   t.equal(status, 0);
   t.equal(stderr, "");
@@ -56,7 +56,7 @@ t.test("a single node makes a snapshot before it shortens its log", async (t) =>
 });
 
 t.test(
-  "the space of deleted keys returns, as du counts it, and the directory is no copy afterwards",
+  "the space of deleted keys is reclaimed on disk, and the directory is not mistaken for a copy",
   async (t) => {
     const own = await openClient({ endpoints: alone.addresses(), timeoutMs: 60_000 });
     t.teardown(() => own.close());
@@ -83,7 +83,7 @@ t.test(
 );
 
 t.test(
-  "after a clock that was far ahead, the doctor says so, and a reset brings back the time",
+  "doctor reports timestamps from a clock that was far ahead, and --reset-time corrects them",
   async (t) => {
     const own = await openClient({ endpoints: alone.addresses(), timeoutMs: 60_000 });
     t.teardown(() => own.close());
@@ -110,7 +110,7 @@ t.test(
   },
 );
 
-t.test("history is forgotten up to a revision, and the log stays", async (t) => {
+t.test("history is compacted up to a revision without truncating the log", async (t) => {
   t.match(await kvadm("compact", "--history", "1798517944"), { status: 2, stderr: /does not exist yet/ });
   const dry = await kvadm("compact", "--history", "40", "--dry-run");
   t.match(dry, { status: 0, stdout: "changes up to revision 40 would be discarded\n" });
@@ -139,7 +139,7 @@ t.test("it reports only what happens to the history", async (t) => {
   t.match(lines(9, 4, 4), [/^a shard move still needs 5 revisions/]);
 });
 
-t.test("an age is turned into the last revision that is surely so old", async (t) => {
+t.test("an age resolves to the last revision that is known to be that old", async (t) => {
   t.match(await kvadm("compact", "--history", "20h"), { status: 0, stderr: /known to predate that time/ });
   const young = await kvadm("compact", "--history", "1ms", "--dry-run");
   t.match(young, { status: 0, stdout: `changes up to revision ${PUTS + 1} would be discarded\n` });
@@ -159,7 +159,7 @@ t.test("an age is turned into the last revision that is surely so old", async (t
   t.match(await kvadm("compact", "--keep", "some"), { status: 2 });
 });
 
-t.test("it says what the history holds, and frees that once no backup needs it", async (t) => {
+t.test("compact reports the history's size, and frees it once no backup needs it", async (t) => {
   const own = await openClient({ endpoints: alone.addresses(), timeoutMs: 60_000 });
   t.teardown(() => own.close());
   await own.operator.markSideLog();

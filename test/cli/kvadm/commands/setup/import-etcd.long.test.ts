@@ -25,7 +25,7 @@ const [CHECKING, COPYING, VERIFYING] = [1, 2, 3];
 const kvadm = (argv: readonly string[], terminal = new FakeTerminal()) =>
   runOn(terminal, KVADM, ["import-etcd", ...argv]);
 
-t.test("wrong options are refused before any server is asked", async (t) => {
+t.test("invalid options are refused before any server is contacted", async (t) => {
   const notPem = import.meta.filename;
   for (const [argv, status, stderr] of [
     [["ftp://127.0.0.1"], 2, /'ftp:\/\/127.0.0.1' is not a valid etcd endpoint/],
@@ -270,7 +270,7 @@ t.test("with a real etcd", { skip: NO_ETCD, timeout: 600_000 }, async (t) => {
     t.ok(floor < revision);
   });
 
-  t.test("TLS, a client certificate and a password work, and their lack is explained", async (t) => {
+  t.test("TLS, client certificates and passwords work, and missing ones are explained", async (t) => {
     const look = (...argv: string[]) => copy(...argv, "--dry-run");
     t.match(await look(secure, "--cacert", ca, "--cert", admin, "--key", admin), { status: 0 });
     for (const argv of [[secure], [`https://${secure}`], [secure, "--cacert", ca], [`${nobody}`]])

@@ -160,7 +160,7 @@ t.test("three members with passwords migrate to kvd and back", { skip, timeout: 
   t.notMatch(users.join(), "backup");
 });
 
-t.test("an abort notices a new user in a plain cluster", { skip, timeout: 900_000 }, async (t) => {
+t.test("an abort detects a new user in an unencrypted cluster", { skip, timeout: 900_000 }, async (t) => {
   const dir = mkdtempSync(join(tmpdir(), "kvd-move-"));
   const etcd = await EtcdCluster.up({ dir, members: 1 });
   const [flags, plan, home] = [join(dir, "flags"), join(dir, "plan"), join(dir, "kvd")];

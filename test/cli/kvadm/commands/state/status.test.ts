@@ -4,7 +4,7 @@ import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
 const cluster = await startCluster(t, { nodes: 2 });
 const { kvadm } = cluster;
 
-t.test("the status of a cluster that does not serve is shown, and is a negative answer", async (t) => {
+t.test("status is shown for an unavailable cluster, with a failing exit code", async (t) => {
   const tolerance = "fault tolerance needs 3, so the cluster tolerates no node failures";
   const healthy = new RegExp(`\n\nhealthy: 2 nodes are up; ${tolerance} \\(leader n[12], revision 0\\)\n$`);
   t.match(await kvadm("status"), { status: 0, stdout: healthy, stderr: "" });

@@ -41,7 +41,7 @@ t.test("values are compared as unsigned bytes; an absent key has none", async (t
   t.same(heldBy(against(new Uint8Array(0)), undefined), ["!="]);
 });
 
-t.test("existence is asked either way", async (t) => {
+t.test("a compare can test for presence or absence", async (t) => {
   for (const exists of [true, false]) {
     t.equal(
       holds({ target: "exists", exists }, RECORD, () => RECORD),

@@ -105,7 +105,7 @@ t.test("nested compares see the store before the transaction, and all steps shar
   t.equal(asker.content()["m"], "else");
 });
 
-t.test("the lists that run together may not change a key twice", async (t) => {
+t.test("branches that run together may not change a key twice", async (t) => {
   const { asker, ask } = filled();
   const clash = (exists: boolean): TxnRequest => ({
     do: [{ put: "j/9", value: "1" }, { txn: { if: [{ key: "k", exists }], do: [{ deletePrefix: "j/" }] } }],
@@ -115,7 +115,7 @@ t.test("the lists that run together may not change a key twice", async (t) => {
   t.match(ask(clash(false)), { result: { revision: 3 } });
 });
 
-t.test("a put keeps the value or the lease, and fails the whole if its key is absent", async (t) => {
+t.test("a put that keeps the value or the lease fails the transaction if its key is absent", async (t) => {
   const { asker, ask } = filled();
   ask({
     do: [
@@ -187,7 +187,7 @@ t.test("hundreds of ranges read each stored key once, and see the steps before t
   );
 });
 
-t.test("a step that fails when the answer is just full gives its own code, as in 0.2.0", async (t) => {
+t.test("a step that fails on an exactly full response returns its own error, as in 0.2.0", async (t) => {
   const asker = new Asker();
   // The answer of a get counts 48 bytes besides its value.
   asker.ask(putAll({ a: "x".repeat(2 ** 20 - 48) }));
@@ -197,7 +197,7 @@ t.test("a step that fails when the answer is just full gives its own code, as in
   t.equal(ask({ put: "b", value: "" }), "bad_value not_applied");
 });
 
-t.test("depth and size count over the whole tree", async (t) => {
+t.test("depth and size limits include nested transactions", async (t) => {
   const nest = (levels: number): TxnRequest => ({
     do: [levels === 0 ? { get: "a" } : { txn: nest(levels - 1) }],
   });

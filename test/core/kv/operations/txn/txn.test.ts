@@ -20,7 +20,7 @@ const rangeStep = (start: string, end?: string): TxnStep => ({
   end: end === undefined ? undefined : text(end),
 });
 
-t.test("one of two lists is done, in order and at one revision", async (t) => {
+t.test("one of two branches runs, in order and at one revision", async (t) => {
   const asker = new Asker();
   const swap = txn({
     compares: [EXISTS],
@@ -49,7 +49,7 @@ t.test("one of two lists is done, in order and at one revision", async (t) => {
   t.same(asker.again(swap), asRepeat(done));
 });
 
-t.test("compares that are not all true choose the other list; without any the first is done", async (t) => {
+t.test("a false compare selects the else branch, and no compares select the then branch", async (t) => {
   const asker = new Asker();
   asker.ask(put("a", "1"));
   const absent = { target: "exists", key: text("b"), exists: true } as const;
@@ -111,7 +111,7 @@ t.test("a transaction whose answer would be too large changes nothing", async (t
   t.equal(code(asker.again(large)), "result_too_large unknown");
 });
 
-t.test("values that are too many to read refuse the whole", async (t) => {
+t.test("a transaction that would read too many value bytes is refused entirely", async (t) => {
   const asker = new Asker();
   const record: KeyRecord = {
     value: new Uint8Array(1_048_576),

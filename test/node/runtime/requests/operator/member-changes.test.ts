@@ -104,7 +104,7 @@ t.test("a step that any leader has already made is answered and not repeated", a
   t.match(smaller.answers[1], failed({ code: "bad_request" }));
 });
 
-t.test("under another membership than the asker saw nothing is changed", async (t) => {
+t.test("a change based on a stale membership epoch is refused", async (t) => {
   const { leader, answers, ask } = harness(withLearner(THREE, joining(4)));
   ask(REMOVE, { epoch: 1 });
   t.equal(leader.begun, undefined);
@@ -124,7 +124,7 @@ t.test("only the leader lists and changes members", async (t) => {
   t.match(answers[2], failed({ code: "not_leader", outcome: "unknown" }), "perhaps the next one finds it");
 });
 
-t.test("a leader hands over before it is removed", async (t) => {
+t.test("a leader transfers leadership before it is removed", async (t) => {
   const { leader, answers, ask, tick } = harness();
   leader.refusal = "removes-leader";
   ask({ kind: "remove", name: "n1" }, { dryRun: true });
@@ -162,7 +162,7 @@ t.test("a change waits for a temporary obstacle, and is then refused with the re
   t.match(answers, [{ kind: "members" }]);
 });
 
-t.test("a change that is under way is waited for to the asker's end", async (t) => {
+t.test("a change in progress is awaited until the request times out", async (t) => {
   const { answers, ask, tick } = harness();
   ask(REMOVE);
   tick(9_000);
@@ -180,7 +180,7 @@ t.test("the last voter is not removed, and every wait is bounded", async (t) => 
   t.match(answers, [failed({ code: "overloaded" })]);
 });
 
-t.test("a waiting change does not start if its sender has lost the right", async (t) => {
+t.test("a waiting change does not start if its sender has lost permission", async (t) => {
   const { leader, answers, ask, tick, world } = harness();
   leader.refusal = "busy";
   ask(REMOVE);

@@ -67,7 +67,7 @@ function value(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString();
 }
 
-t.test("a key's changes come newest first, down to what is forgotten, a page at a time", async (t) => {
+t.test("a key's changes are paginated newest first, down to the compacted revision", async (t) => {
   const source = past();
   const page = { kind: "history", id: 1, timeoutMs: 1, consistency: LINEARIZABLE } as const;
   const history = (key: string, before = 0, limit = 10, bytesMax = 1000): string =>
@@ -147,7 +147,7 @@ t.test("keys are counted at any retained revision, even without their old record
 });
 
 t.test(
-  "a count of the present keeps its revision over its iterations, unless that is compacted",
+  "a count of current keys keeps its revision across iterations, unless that is compacted",
   async (t) => {
     const countDuring = (meanwhile: (events: EventLog) => void): string => {
       const source = past();
@@ -171,7 +171,7 @@ t.test(
   },
 );
 
-t.test("a read of the present is not treated as a past read", async (t) => {
+t.test("a current read is not treated as a historical read", async (t) => {
   const get = { kind: "get", id: 1, timeoutMs: 1, key: text("a"), consistency: LINEARIZABLE } as const;
   t.notOk(isPast(get));
   t.ok(isPast({ ...get, revision: 1 }));

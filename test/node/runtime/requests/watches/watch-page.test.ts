@@ -41,7 +41,7 @@ t.test("a page that is not full ends at a revision boundary", async (t) => {
   t.equal(shown(page), "a3 >4+0");
 });
 
-t.test("a page that is full where a revision ends stands at the next one", async (t) => {
+t.test("a page that fills up at a revision boundary resumes at the next event's revision", async (t) => {
   const page = new WatchPage({ from: 1, skip: 0, limit: 1, bytesMax: 10_000 }, BOUNDS, () => undefined);
   t.ok(page.offer(event("a", 1), undefined));
   t.notOk(page.offer(event("a", 5), undefined));

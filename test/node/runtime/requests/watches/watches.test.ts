@@ -118,7 +118,7 @@ t.test("each watch gets only the changes in its range", async (t) => {
   t.equal(bench.hub.count, 0);
 });
 
-t.test("a watch of the past gets what there is at once, and page after page the whole", async (t) => {
+t.test("a watch from a past revision gets existing events immediately, page by page", async (t) => {
   const bench = new Bench((log) => {
     for (let index = 0; index < 10; index++) log.change("a", "b", "x");
   });
@@ -137,7 +137,7 @@ t.test("a watch of the past gets what there is at once, and page after page the 
   t.strictSame(seen, wanted);
 });
 
-t.test("a page is cut by bytes too, inside a revision if need be, and always has an event", async (t) => {
+t.test("a page is also limited by bytes, even within a revision, and always has an event", async (t) => {
   const bench = new Bench((log) => log.change("a", "b", "c"));
   const first = bench.watch({ from: 1, bytesMax: 1 });
   const second = bench.watch({ from: 1, skip: 1, bytesMax: 150 });
@@ -156,7 +156,7 @@ t.test("a page is cut by bytes too, inside a revision if need be, and always has
   t.equal(bench.told(small.id), "d@3 >3+1", "and nothing that would fit is told before what did not");
 });
 
-t.test("a revision of very many changes is looked at whole", async (t) => {
+t.test("a very large revision is scanned completely", async (t) => {
   const keys = Array.from({ length: 1500 }, (_, index) => `x/${index}`);
   const bench = new Bench((log) => log.change(...keys, "a"));
   bench.log.change(...keys);
@@ -176,7 +176,7 @@ t.test("a poll that does not wait gets the changes, also if a tick comes before 
   t.equal(bench.told(id), "a@1 >2");
 });
 
-t.test("a watch from a revision that is still to come hears nothing earlier", async (t) => {
+t.test("a watch from a future revision gets no earlier events", async (t) => {
   const bench = new Bench();
   const { id } = bench.watch({ from: 3, skip: 1 });
   bench.hub.run(0);
@@ -316,7 +316,7 @@ t.test("a node that knows no leader does not claim that nothing happened", async
   t.equal(bench.told(late.id), "no_leader");
 });
 
-t.test("nor does a node that hears its leader, but cannot take its entries", async (t) => {
+t.test("a node that cannot accept its leader's entries does not claim that nothing happened", async (t) => {
   const bench = new Bench();
   const { id } = bench.watch({});
   bench.hub.run(0);
@@ -325,7 +325,7 @@ t.test("nor does a node that hears its leader, but cannot take its entries", asy
   t.equal(bench.told(id), "behind");
 });
 
-t.test("their number is bounded", async (t) => {
+t.test("the number of watches is bounded", async (t) => {
   const bench = new Bench();
   for (let index = 0; index < WATCHES_MAX; index++) bench.watch(one("a"));
   t.match(bench.watch({}).refused, { code: "overloaded", retryable: true });
@@ -347,14 +347,14 @@ t.test("watches are dropped when their link goes down", async (t) => {
   t.strictSame([...bench.answers.keys()], [kept.id], "nothing is sent there");
 });
 
-t.test("a watch that does not want to wait is answered in its own iteration", async (t) => {
+t.test("a non-blocking watch is answered in the same iteration", async (t) => {
   const bench = new Bench();
   const { id } = bench.watch({ waitMs: 0 }, 5);
   bench.hub.run(5);
   t.equal(bench.told(id), ">1");
 });
 
-t.test("a watch that is given up waits no longer, wherever it has come to; the others do", async (t) => {
+t.test("a canceled watch is removed at any stage, and the others keep waiting", async (t) => {
   const bench = new Bench((log) => {
     for (let count = 0; count <= BOUNDS.watchWorkPerIteration.max; count++) log.change("b");
   });
@@ -386,7 +386,7 @@ t.test("a watch that is given up waits no longer, wherever it has come to; the o
   t.equal(cancel(sibling.id), 0, "too late is harmless, too");
 });
 
-t.test("a question under the id of another one takes its place", async (t) => {
+t.test("a watch request that reuses an id replaces the earlier watch", async (t) => {
   const bench = new Bench();
   const first = bench.watch(one("a"));
   bench.hub.run(0);

@@ -21,7 +21,7 @@ import { admissionRefusal, type Load } from "../../../../../src/node/runtime/req
 import { KeyedCluster } from "../../../../framework/simulation/keyed-cluster.ts";
 import { virtualCluster } from "../../../../framework/simulation/virtual-cluster.ts";
 
-t.test("the next empty batch waits for the last one, and a tenth of a second", async (t) => {
+t.test("the next empty batch waits until the previous one is applied and 100 ms have passed", async (t) => {
   const pace = new EmptyBatchPacer();
   t.equal(pace.isTime(0, slot(5)), true);
   pace.proposed(slot(5), 0);
@@ -100,7 +100,7 @@ t.test("a command that no Accept could carry is refused, and the largest valid o
   );
 });
 
-t.test("what a member of 0.2.0 does not understand is refused until all are upgraded", async (t) => {
+t.test("commands that 0.2.0 does not understand are refused until all members are upgraded", async (t) => {
   const [old, large] = [new Uint8Array(2 ** 20), new Uint8Array(2 ** 20 + 1)];
   const range = { prefix: "p" };
   const fresh: readonly Operation[] = [
@@ -129,7 +129,7 @@ t.test("what a member of 0.2.0 does not understand is refused until all are upgr
   t.equal(admissionRefusal(command(known), before), undefined);
 });
 
-t.test("a write outlasts the time in which a new leader offers a wall clock that is far ahead", async (t) => {
+t.test("a write survives a period in which a new leader reports a clock that is far ahead", async (t) => {
   const { cluster, client, ended, leader } = virtualCluster(1);
   await cluster.runFor(2000);
   const { time } = present(leader().groups[0], "the leader runs");
