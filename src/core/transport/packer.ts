@@ -1,4 +1,5 @@
 import { assert } from "../base/assert.ts";
+import { GROUPS_MAX } from "../base/limits.ts";
 import { type Address, TAG_BYTES } from "../base/seams.ts";
 import type { Acknowledger } from "./delivery/acknowledger.ts";
 import type { Cut, Outbox } from "./delivery/outbox.ts";
@@ -25,7 +26,8 @@ import type { PathTally } from "./path/path-tally.ts";
 import type { Windows } from "./path/windows.ts";
 import type { Priority } from "./service.ts";
 
-const DATAGRAMS_QUEUED_MAX = 64;
+/** All groups tick together, and each may send a heartbeat, an acknowledgment and votes before the next flush. */
+export const DATAGRAMS_QUEUED_MAX = 8 * GROUPS_MAX;
 const MEASURING_PACKETS_MAX = 64;
 
 /** Every packet reserves bytes for a ping or close frame. */

@@ -1,4 +1,7 @@
 import t from "tap";
+import { equalBytes } from "../../../src/core/base/bytes.ts";
+import { GROUPS_MAX } from "../../../src/core/base/limits.ts";
+import { DATAGRAMS_QUEUED_MAX } from "../../../src/core/transport/packer.ts";
 import { ChecksumProtection } from "../../../src/core/transport/packets/protection.ts";
 import { type Host, indexOf, LossyWorld, numbered } from "../../framework/simulation/lossy-world.ts";
 
@@ -139,13 +142,22 @@ t.test("a thousand idle links cost a few keep-alives and no other packet", async
 t.test("a full queue evicts the oldest datagrams, and oversized ones are counted", async (t) => {
   const world = new LossyWorld(1);
   const { a, b } = world.pair();
-  for (let index = 0; index < 100; index++) a.endpoint.sendDatagram(a.link, numbered(index, 20));
+  for (let index = 0; index < DATAGRAMS_QUEUED_MAX + 36; index++)
+    a.endpoint.sendDatagram(a.link, numbered(index, 20));
   a.endpoint.sendDatagram(a.link, new Uint8Array(1200));
   world.run(5);
   t.equal(indexOf(b.payloads[0] as Uint8Array), 36);
-  t.equal(b.payloads.length, 64);
+  t.equal(b.payloads.length, DATAGRAMS_QUEUED_MAX);
   t.equal(a.endpoint.drops().get("datagram_queue_full"), 36);
   t.equal(a.endpoint.drops().get("datagram_too_large"), 1);
+});
+
+t.test("the heartbeats of all groups leave with one flush", async (t) => {
+  const world = new LossyWorld(1);
+  const { a, b } = world.pair();
+  for (let group = 0; group <= GROUPS_MAX; group++) a.endpoint.sendDatagram(a.link, numbered(group, 80));
+  world.run(5);
+  t.equal(b.payloads.length, 1 + GROUPS_MAX);
 });
 
 t.test("a handler may close the link in the middle of a packet", async (t) => {
@@ -351,6 +363,22 @@ t.test("packets grow to the path MTU, and the link ends if the MTU drops below t
   t.ok(world.runUntil(() => b.payloads.some((payload) => indexOf(payload) === 6), 2000));
   world.run(20);
   t.equal(a.endpoint.stats(a.link)?.datagramBytes, 1232);
+});
+
+t.test("messages that wait while the packets grow to fit them all arrive", async (t) => {
+  for (const [carriedBytes, messageBytes] of [
+    [1472, 1200],
+    [8972, 4000],
+  ] as const) {
+    const world = new LossyWorld(1);
+    const { a, b } = world.pair({ unfragmentedBytes: () => carriedBytes });
+    const messages = Array.from({ length: 1000 }, (_, index) => numbered(index, messageBytes));
+    for (const message of messages) a.endpoint.sendMessage(a.link, message);
+    world.runUntil(() => b.payloads.length === messages.length, 300);
+    t.equal(b.payloads.length, messages.length);
+    t.ok(b.payloads.every((payload) => equalBytes(payload, numbered(indexOf(payload), messageBytes))));
+    t.equal(a.endpoint.stats(a.link)?.datagramBytes, carriedBytes - 20);
+  }
 });
 
 t.test("a path that carries no more than the safe size keeps it", async (t) => {

@@ -205,7 +205,9 @@ export class FragmentSender {
 
   #begin(message: Outgoing, lane: Lane): void {
     message.id = this.#idNext++;
-    message.startPieces(fragmentCount(message.payload.length, this.#pieceBytes), this.#pieceBytes);
+    // Packets may have grown while the message waited, and a receiver rejects a fragment that is the only one.
+    const pieceBytes = Math.min(this.#pieceBytes, message.length - 1);
+    message.startPieces(fragmentCount(message.length, pieceBytes), pieceBytes);
     message.shares = sharesOf(message, this.#pieceBytes);
     lane.shares += message.shares;
     this.#active.push(message);
