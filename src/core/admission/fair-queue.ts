@@ -101,9 +101,10 @@ export class FairQueue<Work extends Job> {
 
   /**
    * Admits a job or returns the rejection reason. If its ticket is `started`, the caller begins the work itself. Each ticket
-   * needs an `end`. `openMax` bounds the number of jobs in the same way as `WAITING_COST_MAX` bounds their cost.
+   * needs an `end`. `usedPart` is the used fraction of a limit that the caller has, and counts like that of
+   * `WAITING_COST_MAX`.
    */
-  add(job: Work, nowMs: number, openMax = Number.POSITIVE_INFINITY): Ticket<Work> | Failure {
+  add(job: Work, nowMs: number, usedPart = 0): Ticket<Work> | Failure {
     const { cost } = job;
     const sender = this.#root.child(job.sender);
     const connection = sender.child(job.connection);
@@ -126,10 +127,9 @@ export class FairQueue<Work extends Job> {
     }
     this.#period.wasFull = true;
     const costAhead = share.costUntil(share.waitingCost + cost);
-    const { waitingCost, open } = this.#root;
+    const { waitingCost } = this.#root;
     // Work ahead of this job counts double, so the heaviest sender is rejected first.
-    const fill =
-      Math.max(waitingCost / WAITING_COST_MAX, open / openMax) * (1 + costAhead / (waitingCost || 1));
+    const fill = Math.max(waitingCost / WAITING_COST_MAX, usedPart) * (1 + costAhead / (waitingCost || 1));
     if (fill > 1 || this.#refusesEarly(job, costAhead, nowMs)) return TOO_MUCH;
     share.count(1, cost);
     share.push(ticket);

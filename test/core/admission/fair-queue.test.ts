@@ -27,7 +27,7 @@ class Bench {
   );
 
   /** Returns how many were taken. */
-  add(count: number, fields: Partial<Job> = {}, openMax?: number): number {
+  add(count: number, fields: Partial<Job> = {}, openMax = Number.POSITIVE_INFINITY): number {
     const before = this.#places.size;
     for (let index = 0; index < count; index++) {
       const job = {
@@ -39,7 +39,7 @@ class Bench {
         deadlineMs: 1e9,
         ...fields,
       };
-      const ticket = this.#queue.add(job, this.nowMs, openMax);
+      const ticket = this.#queue.add(job, this.nowMs, this.#places.size / openMax);
       if ("code" in ticket) continue;
       this.#places.set(job, ticket);
       if (ticket.state === "started") this.underWay.push(job);

@@ -91,14 +91,14 @@ export class AdmissionControl {
   /** Returns true if the request may start now. Otherwise it was queued or rejected. */
   enter(job: RequestJob, nowMs: number): boolean {
     if (this.joinFirstAttempt(job)) return false;
-    const ticket = this.#queue.add(job, nowMs, job.origin.call && GATEWAY_CALLS_MAX);
+    const { origin, command } = job;
+    const ofLink = this.#byLink.get(origin.link);
+    const ticket = this.#queue.add(job, nowMs, origin.call && (ofLink?.size ?? 0) / GATEWAY_CALLS_MAX);
     if ("code" in ticket) {
       this.#refuse(job, ticket);
       return false;
     }
-    const { origin, command } = job;
     const open: OpenRequest = { ticket, repeats: NO_REPEATS };
-    const ofLink = this.#byLink.get(origin.link);
     if (ofLink === undefined) this.#byLink.set(origin.link, new Map([[origin.id, open]]));
     else ofLink.set(origin.id, open);
     if (command !== undefined) this.#writes.set(hashOf(command), open);

@@ -1,12 +1,16 @@
 import t from "tap";
+import { REQUEST_COST } from "../../../../src/core/admission/cost.ts";
 import { WINDOW_COST_MIN } from "../../../../src/core/admission/window.ts";
 import { slot } from "../../../../src/core/base/ids.ts";
 import type { LinkId } from "../../../../src/core/transport/service.ts";
 import { decodeReply } from "../../../../src/core/wire/client-codec.ts";
+import { NO_PAGES } from "../../../../src/core/wire/port-codec.ts";
 import type { Reply } from "../../../../src/core/wire/reply-messages.ts";
+import { STALE } from "../../../../src/core/wire/request-messages.ts";
 import { Alarms } from "../../../../src/node/runtime/health/alarms.ts";
 import { type Origin, Replies } from "../../../../src/node/runtime/replies.ts";
 import { AdmissionControl } from "../../../../src/node/runtime/requests/admission-control.ts";
+import { GatewayCall, GatewayPort } from "../../../../src/node/runtime/requests/gateway-port.ts";
 import { PastReads } from "../../../../src/node/runtime/requests/reads/past-reads.ts";
 import { encodedCommand } from "../../../../src/node/runtime/requests/writes/encoded-command.ts";
 import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
@@ -90,6 +94,28 @@ t.test("a waiting request never starts after its caller or its link has gone", a
   t.equal(admission.heldFrom(first.link), 1);
   answer(first);
   t.same([started, admission.heldFrom(first.link)], [[1, 4], 4]);
+});
+
+t.test("the gateway's limit of requests counts only the gateway's", async (t) => {
+  const { context, admission } = setUp();
+  const port = new GatewayPort(context, { time: { offeredMs: 0 }, ask: () => undefined });
+  const head = { timeoutMs: 9000, sender: "web", connection: 1, forEtcd: false, pages: NO_PAGES };
+  /** Returns how many of the reads are accepted. */
+  const read = (sender: string, count: number): number => {
+    const origins = Array.from({ length: count }, (_, id): Origin => {
+      const request = { kind: "get", id, timeoutMs: 9000, key: text("k"), consistency: STALE } as const;
+      const call = sender === head.sender ? new GatewayCall(port, head, request, 0) : undefined;
+      if (call !== undefined) call.answer = () => true;
+      const origin = { link: call?.link ?? (1 as LinkId), id, call };
+      const job = { sender, connection: 1, isUrgent: false, cost: REQUEST_COST, bytes: 0, deadlineMs: 9000 };
+      admission.enter({ ...job, origin, request, command: undefined, author: undefined }, 0);
+      return origin;
+    });
+    return origins.filter(({ onReplied }) => onReplied !== undefined).length;
+  };
+  t.equal(read("batch", 20_000), 20_000);
+  const accepted = read("web", 16_384);
+  t.ok(accepted > 8000 && accepted < 16_384, `${accepted} requests of the gateway are accepted`);
 });
 
 t.test("the wait of a request is guessed from the last answers and the work ahead of it", async (t) => {
