@@ -72,8 +72,6 @@ const NO_SHARDS: ShardView = { map: EMPTY_MAP, nodes: [] };
 /** Tracks the nodes and the leader, and selects a node for each request. */
 export class Directory {
   readonly #nodes = new Map<string, KnownNode>();
-  /** Keyed by the IP address and port that a node's name last resolved to. */
-  readonly #places = new Map<string, KnownNode>();
   #rotation = 0;
   leader: KnownNode | undefined;
   /** The members listed in the last welcome message; initially empty. */
@@ -101,16 +99,6 @@ export class Directory {
   /** The nodes besides the root group's leader that this client may contact. */
   get others(): readonly KnownNode[] {
     return [...this.#nodes.values()].filter((node) => node !== this.leader && !isBarred(node));
-  }
-
-  /** The node at this IP address and port. */
-  at(place: Address): KnownNode | undefined {
-    return this.#places.get(formatEndpoint(place));
-  }
-
-  /** Records the IP address and port at which the client contacts the node. */
-  place(node: KnownNode, place: Address): void {
-    this.#places.set(formatEndpoint(place), node);
   }
 
   /** Returns the node with this address, adding it if necessary. */
@@ -222,12 +210,18 @@ export class Directory {
     }
   }
 
-  /** Returns the next node to connect to, if any. */
+  /**
+   * Returns the next node to connect to, if any. Former members come last, newest first. A long-lived client knows so
+   * many that the first would be due again before it had tried them all.
+   */
   nextToOpen(nowMs: number): KnownNode | undefined {
+    let former: KnownNode | undefined;
     for (const node of this.#nodes.values()) {
-      if (node.phase.kind === "closed" && node.phase.notBeforeMs <= nowMs) return node;
+      if (node.phase.kind !== "closed" || node.phase.notBeforeMs > nowMs) continue;
+      if (this.#isListed(node)) return node;
+      former = node;
     }
-    return undefined;
+    return former;
   }
 
   /** Returns the detail for a timeout message. `refusal` is the most recent rejection from any node. */
@@ -242,6 +236,12 @@ export class Directory {
     if (this.members.length > 0) return "";
     const endpoints = asked.map(({ endpoint }) => endpoint).join(", ");
     return ` from ${endpoints}: is kvd running there? The network must allow UDP packets of 1,200 bytes`;
+  }
+
+  /** Whether the node is a configured endpoint or a member. */
+  #isListed(node: KnownNode): boolean {
+    const { host, port } = node.address;
+    return this.seeds.includes(node) || this.members.some((one) => one.host === host && one.port === port);
   }
 
   #chooseReplica(avoid: KnownNode | undefined, nowMs: number): Choice {

@@ -182,7 +182,6 @@ export class Links implements LinkHandler {
       node.phase = { kind: "closed", notBeforeMs: nowMs + UNKNOWN_HOST_MS };
       return;
     }
-    this.#directory.place(node, at);
     // A node would reject a mismatched id without reporting its lineage.
     const hello = encodeHello({ kind: "client", clusterId: EMPTY_BYTES });
     const link = this.#transport.connect(at, hello, nowMs, this.#credentialsFor(node));
@@ -423,6 +422,8 @@ export class Links implements LinkHandler {
   #noteRefusal(node: KnownNode, text: string): void {
     node.obstacle = { kind: "refusal", text };
     this.lastRefusal = `${node.endpoint} ${text}`;
+    // Another cluster's node may have taken over the name's former address.
+    this.#names.refresh(node.address);
   }
 
   /**
@@ -516,7 +517,9 @@ export class Links implements LinkHandler {
 
   #onDatagram(datagram: Uint8Array, from: Address): void {
     const nowMs = this.#system.clock.nowMs();
-    const node = this.#directory.at(from);
+    // The address would not tell: two endpoints may resolve to it, and a node may answer from another one.
+    const link = this.#transport.peek(datagram);
+    const node = typeof link === "number" ? this.#byLink.get(link) : undefined;
     if (node !== undefined) node.quietSinceMs = nowMs;
     this.#transport.receive(datagram, from, nowMs);
     this.flushSoon();

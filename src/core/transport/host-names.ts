@@ -10,8 +10,8 @@ interface Host {
 }
 
 /**
- * Resolves host names. A name is resolved on first use and when its address stops responding, but never while a link is
- * up.
+ * Resolves host names. A name is resolved on first use and when its address stops responding or refuses, but never
+ * while a link is up.
  */
 export class HostNames {
   readonly #lookup: Lookup;
@@ -38,6 +38,12 @@ export class HostNames {
     if (host === undefined || host.found[0] === address.host) return;
     host.index = (host.index + 1) % Math.max(1, host.found.length);
     this.#ask(address.host, host);
+  }
+
+  /** Looks the name up again. Its current IP address stays in use if the name still has it. */
+  refresh(address: Address): void {
+    const host = this.#hosts.get(address.host);
+    if (host !== undefined) this.#ask(address.host, host);
   }
 
   #add(name: string): Host {

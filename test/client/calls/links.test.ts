@@ -1,6 +1,7 @@
 import t from "tap";
 import { Links } from "../../../src/client/calls/links.ts";
-import { isLoopback } from "../../../src/core/base/text/endpoint-text.ts";
+import { present } from "../../../src/core/base/assert.ts";
+import { formatEndpoint, isLoopback } from "../../../src/core/base/text/endpoint-text.ts";
 import { Endpoint } from "../../../src/core/transport/endpoint.ts";
 import { PACKET_OFFSET, PACKET_TYPE } from "../../../src/core/transport/packets/packet.ts";
 import type { LinkId } from "../../../src/core/transport/service.ts";
@@ -331,5 +332,71 @@ t.test("a reply that cannot be decoded leaves the outcome unknown, and the error
   });
   garbled.restore();
   t.match(await world.resolve(client.get("a")), { record: { version: 2 } });
+  client.close();
+});
+
+t.test("two endpoints of one node both keep their links", async (t) => {
+  const world = new World();
+  const node = new FakeNode(world, "n1", 7401);
+  world.leader = node;
+  const alias = { host: "db1", port: 7401 };
+  const client = world.client({ endpoints: [alias] }, (_host, done) => done([node.address.host]));
+  const change = client.watch({ key: "a" })[Symbol.asyncIterator]().next();
+  await world.run(100);
+  await world.resolve(client.ping(node.address));
+  const downs = t.capture(Links.prototype, "onDown", Links.prototype.onDown);
+  await world.run(5_000);
+  t.equal(downs.calls.length, 0);
+  await world.resolve(client.put("a", "1"));
+  t.match((await world.resolve(change)).value, { kind: "put" });
+  client.close();
+});
+
+t.test("a node that answers from another address keeps its link", async (t) => {
+  const world = new World();
+  world.leader = new FakeNode(world, "n1", 7401);
+  world.sockets.set("127.0.1.1:7401", present(world.sockets.get("127.0.0.1:7401"), "the node listens"));
+  const client = world.client({ endpoints: [{ host: "127.0.1.1", port: 7401 }] });
+  const change = client.watch({ key: "a" })[Symbol.asyncIterator]().next();
+  const downs = t.capture(Links.prototype, "onDown", Links.prototype.onDown);
+  await world.run(5_000);
+  t.equal(downs.calls.length, 0);
+  await world.resolve(client.put("a", "1"));
+  t.match((await world.resolve(change)).value, { kind: "put" });
+  client.close();
+});
+
+t.test("a client that has outlived dozens of members still finds the current ones", async (t) => {
+  const { world, nodes } = threeNodes();
+  const client = world.client({ endpoints: [nodes[0].address] });
+  for (let port = 8000; port < 8040; port++) {
+    nodes[2].knownAt = { host: "127.0.0.1", port };
+    nodes[1].knownAt = port < 8039 ? nodes[2].knownAt : undefined;
+    nodes[0].restart();
+    await world.resolve(client.ping(nodes[0].address));
+  }
+  nodes[0].isFrozen = true;
+  world.leader = nodes[1];
+  t.match(await world.resolve(client.put("a", "1", { timeoutMs: 20_000 })), { servedBy: "n2" });
+  client.close();
+});
+
+t.test("a name is looked up again when another cluster has taken over its address", async (t) => {
+  const world = new World();
+  const node = new FakeNode(world, "n1", 7401);
+  world.leader = node;
+  node.knownAt = { host: "db1", port: 7401 };
+  let ip = "10.0.0.1";
+  const giveAddressTo = ({ address }: FakeNode): unknown =>
+    world.sockets.set("10.0.0.1:7401", present(world.sockets.get(formatEndpoint(address)), "it listens"));
+  giveAddressTo(node);
+  const client = world.client({ endpoints: [node.knownAt], timeoutMs: 10_000 }, (_host, done) => done([ip]));
+  await world.resolve(client.put("a", "1"));
+  node.restart();
+  giveAddressTo(new FakeNode(world, "stranger", 7409, 2));
+  await t.rejects(world.resolve(client.get("a")), /another cluster/);
+  ip = node.address.host;
+  await t.rejects(world.resolve(client.get("a")), /another cluster/, "this refusal brings the new address");
+  t.match(await world.resolve(client.get("a")), { servedBy: "n1" });
   client.close();
 });
