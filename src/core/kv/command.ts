@@ -15,7 +15,7 @@ import type { Fence } from "./arguments/operation-parts.ts";
 import type { FastPut } from "./history/fast-puts.ts";
 import type { KeyInterval } from "./key-record.ts";
 import { OPERATIONS } from "./operations/all.ts";
-import type { Declaration } from "./operations/operation.ts";
+import type { Declaration, Rewrite } from "./operations/operation.ts";
 
 type AskedIn<Declared> = Declared extends Declaration<infer Asked, infer _> ? Asked : never;
 type AnswerIn<Declared> = Declared extends Declaration<infer _, infer Answer> ? Answer : never;
@@ -148,6 +148,11 @@ export function admissionOf(operation: Operation) {
 export function workInKeys(operation: Operation): number {
   const declared = declarationOf(operation);
   return Math.max(declared.changedKeysMax(operation), declared.readKeysMax(operation));
+}
+
+/** The stored values that the operation may write again. */
+export function rewritesOf(operation: Operation): readonly Rewrite[] {
+  return declarationOf(operation).rewrites(operation);
 }
 
 /** The minimum cluster version for the operation. Older members would exit or return a different result. */

@@ -275,7 +275,11 @@ export class Machine {
 
   /** The cluster time at which a key, lease or stored result is next due for removal; infinite if none is. */
   get dueMs(): number {
-    if (this.#clearings.length > 0) return this.#timeMs;
+    return this.#clearings.length > 0 ? this.#timeMs : this.expiryDueMs;
+  }
+
+  /** Like `dueMs`, but ignores unfinished range deletes. */
+  get expiryDueMs(): number {
     return Math.min(this.#executed.dueMs, this.#expiries.first?.atMs ?? Number.POSITIVE_INFINITY);
   }
 

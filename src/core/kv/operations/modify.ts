@@ -13,7 +13,7 @@ import type { KeyRecord } from "../key-record.ts";
 import { keyText } from "../key-text.ts";
 import type { Pausable } from "../pausable.ts";
 import { valueFailure } from "./condition.ts";
-import { operation } from "./operation.ts";
+import { operation, type Rewrite } from "./operation.ts";
 
 /** The effect of a change on the value. */
 export type Next =
@@ -47,6 +47,7 @@ export const modify = operation({
   },
   access: ({ key }) => [keyAccess("read-write", key)],
   changedKeysMax: () => 1,
+  rewrites: rewritesOfChange,
   needsSpace: () => true,
   *apply(operation, draft) {
     const { key, returnsValue } = operation;
@@ -72,6 +73,18 @@ export const modify = operation({
     };
   },
 });
+
+/** The other changes store only their argument, or a number. */
+export function rewritesOfChange({
+  key,
+  change,
+}: {
+  readonly key: Uint8Array;
+  readonly change: Change;
+}): Rewrite[] {
+  const keepsValue = change.kind === "append" || change.kind === "prepend" || change.kind === "json-merge";
+  return keepsValue ? [{ key, addedBytes: change.argument.length }] : [];
+}
 
 /** Computes the new value from the current one. */
 export function* nextValue(change: Change, present: KeyRecord | undefined, draft: Draft): Pausable<Next> {

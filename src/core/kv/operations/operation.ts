@@ -41,6 +41,13 @@ export interface Declaration<Asked, Answer> extends Traits<Asked> {
   acts?(operation: Asked, result: Answer): readonly Act[];
 }
 
+/** A write whose new value contains the stored one. A request of a few bytes may then store more than a megabyte. */
+export interface Rewrite {
+  readonly key: Uint8Array;
+  /** How much the value can grow. */
+  readonly addedBytes: number;
+}
+
 /** Properties that have a default in `DEFAULT_TRAITS`. */
 interface Traits<Asked> {
   /** Validates the operation regardless of the store's state, in addition to the per-field checks. */
@@ -49,6 +56,8 @@ interface Traits<Asked> {
   changedKeysMax(operation: Asked): number;
   /** Maximum number of keys read in ranges, or the equivalent amount of work. */
   readKeysMax(operation: Asked): number;
+  /** The stored values that the operation may write again. */
+  rewrites(operation: Asked): readonly Rewrite[];
   /** The leases that the operation refers to. A principal with limited key access sees only its own leases. */
   leaseIds(operation: Asked): readonly number[];
   /** Whether the operation can add leases or expiring keys. */
@@ -65,6 +74,7 @@ const DEFAULT_TRAITS: Omit<Traits<unknown>, "isAudited"> = {
   invalidReason: () => undefined,
   changedKeysMax: () => 0,
   readKeysMax: () => 0,
+  rewrites: () => [],
   leaseIds: () => [],
   addsExpiries: () => false,
   needsSpace: () => false,

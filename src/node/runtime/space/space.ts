@@ -167,6 +167,12 @@ export class Space {
     return isDiskFull(room, group, neededBytes) ? TOO_LITTLE_ROOM : FREEING;
   }
 
+  /** Whether a delete that counts as a command of this size leaves the space that a compaction needs. */
+  fitsDelete(group: GroupId, bytes: number): boolean {
+    const freeBytes = this.#last?.room.groups.get(group)?.freeBytes ?? Number.POSITIVE_INFINITY;
+    return freeBytes - this.#promisedBytes - storedBytesOf(bytes) >= this.untouchedBytes;
+  }
+
   /** Call with the size of each command that is admitted. */
   onAdmitted(bytes: number): void {
     this.#promisedBytes += storedBytesOf(bytes);

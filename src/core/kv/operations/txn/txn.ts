@@ -5,7 +5,8 @@ import type { Choice, Lifetime, StepAnswer, TxnStep } from "../../arguments/oper
 import { type Act, deletionActs } from "../../audit/entry.ts";
 import type { Draft } from "../../draft.ts";
 import { leaseIdsIn, usableLease } from "../lifetime.ts";
-import { operation } from "../operation.ts";
+import { rewritesOfChange } from "../modify.ts";
+import { operation, type Rewrite } from "../operation.ts";
 import { invalidTxnReason } from "./invalid-txn-reason.ts";
 import { runTxn } from "./txn-run.ts";
 import { changedByChoice, choiceAccess, comparesOf, readByChoice, stepsOf } from "./txn-steps.ts";
@@ -28,6 +29,7 @@ export const txn = operation({
   leaseIds: leasesOfChoice,
   changedKeysMax: changedByChoice,
   readKeysMax: readByChoice,
+  rewrites: rewritesOfChoice,
   addsExpiries: (operation) =>
     stepsOf(operation).some(
       (step) => lifetimeOf(step) !== undefined || (step.kind === "modify" && step.newTtlMs > 0),
@@ -50,6 +52,15 @@ export const txn = operation({
     return { kind: "result", result: { kind: "txn", revision: draft.revision, succeeded, answers } };
   },
 });
+
+function rewritesOfChoice(choice: Choice): readonly Rewrite[] {
+  const rewrites: Rewrite[] = [];
+  for (const step of stepsOf(choice)) {
+    if (step.kind === "modify") rewrites.push(...rewritesOfChange(step));
+    if (step.kind === "update" && step.value === undefined) rewrites.push({ key: step.key, addedBytes: 0 });
+  }
+  return rewrites;
+}
 
 function leasesOfChoice(choice: Choice): readonly number[] {
   return stepsOf(choice).map(lifetimeOf).flatMap(leaseIdsIn);

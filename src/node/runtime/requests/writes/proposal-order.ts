@@ -13,6 +13,7 @@ import { LEASE_SENDER } from "../../../../core/kv/history/authors.ts";
 import type { NodeKeys } from "../../access/node-keys.ts";
 import type { Stamp } from "../../cluster-clock.ts";
 import type { GroupContext } from "../../group-context.ts";
+import { deleteStepBytes, isDeletePostponed } from "../../space/delete-steps.ts";
 import { futureReason, untimedReason } from "../reads/time-reads.ts";
 import { ClockWatch } from "./clock-watch.ts";
 import { Compactor } from "./compactor.ts";
@@ -31,9 +32,12 @@ export interface Proposal {
   readonly admitted: readonly Admitted[];
   /** The batch's stamp, if it has to be earlier than the current cluster time. */
   readonly earlierMs?: number;
+  /** The size that a step of a range delete counts as. */
+  readonly stepBytes?: number;
 }
 
-const EMPTY: Proposal = { admitted: [] };
+/** It only queries the compacted revision. */
+const NO_CHANGE: Operation = { kind: "compact", revision: 0 };
 
 /**
  * Decides what a leader proposes next. The first of these that is due takes the slot:
@@ -54,7 +58,9 @@ export class ProposalOrder {
   readonly #etcd: EtcdUpkeep;
   readonly #ownRequests: OwnRequests;
   readonly #emptyBatches = new EmptyBatchPacer();
-  /** Whether the last batch had no commands. */
+  /** Set from `#empty` until its batch is proposed. */
+  #isProposingEmpty = false;
+  /** Whether the last batch came from `#empty`. */
   #wasEmpty = false;
   /** Whether the commands of the last batch reserved most of the keys that a slot may change. Expiry gets only the rest. */
   #wasCrowded = false;
@@ -85,12 +91,14 @@ export class ProposalOrder {
     if (ending !== undefined) return ending === "wait" ? undefined : this.#revocations(ending);
     const note = this.#clockWatch.next(isDue);
     if (note !== undefined) return this.#internal([note]);
-    if (isClearing || this.#isExpiryCrowdedOut(stampMs)) return EMPTY;
+    if (isClearing || this.#isExpiryCrowdedOut(stampMs)) return this.#empty();
     if (hasCommands) return this.#queued();
-    return isDue ? EMPTY : undefined;
+    return isDue ? this.#empty() : undefined;
   }
 
-  onProposed(slot: Slot, isEmpty: boolean): void {
+  onProposed(slot: Slot): void {
+    const isEmpty = this.#isProposingEmpty;
+    this.#isProposingEmpty = false;
     this.#wasEmpty = isEmpty;
     if (isEmpty) this.#wasCrowded = false;
     if (isEmpty) this.#emptyBatches.proposed(slot, this.#context.clock.nowMs());
@@ -130,6 +138,15 @@ export class ProposalOrder {
     return refusal;
   }
 
+  /** Every batch without commands takes a step of a range delete. While that must wait, a command stands in. */
+  #empty(): Proposal {
+    this.#isProposingEmpty = true;
+    if (isDeletePostponed(this.#context)) return this.#internal([NO_CHANGE]);
+    const stepBytes = deleteStepBytes(this.#context);
+    this.#context.space.onAdmitted(stepBytes);
+    return { admitted: [], stepBytes };
+  }
+
   #queued(): Proposal {
     const { machine } = this.#context.state;
     const batch = this.#proposals.takeBatch();
@@ -162,7 +179,7 @@ export class ProposalOrder {
     // A single node has applied a step by the time it may propose again.
     if (this.#wasEmpty && this.#proposals.queued > 0) return false;
     // The other half of the memory stays free for those writes.
-    return state.space.unflushedBytes < OVERLAY_BYTES_MAX / 2;
+    return state.space.unflushedBytes < OVERLAY_BYTES_MAX / 2 && !isDeletePostponed(this.#context);
   }
 
   #isExpiryCrowdedOut(stampMs: number): boolean {
@@ -181,12 +198,12 @@ export class ProposalOrder {
     // A restored group supports point-in-time reads only from its first batch on.
     if (!state.machine.hasBegun) return true;
     if (this.#isTimeAwaited()) return true;
-    const { ownedShards, timeMs: stampedMs, dueMs, stampBallot } = state.machine;
+    const { ownedShards, timeMs: stampedMs, dueMs, expiryDueMs, stampBallot } = state.machine;
     // The other groups use this leader's clock only once it has stamped a batch.
     const isStampDue = stampBallot !== consensus.view.ballot || stampMs >= stampedMs + ROOT_STAMP_MS;
     if (ownedShards.map.groups.length > 0 && isStampDue) return true;
     // A new cluster's time starts with its first leader. Until then, clients use any node's wall clock.
-    return stampedMs === 0 || stampMs >= dueMs;
+    return stampedMs === 0 || stampMs >= (isDeletePostponed(this.#context) ? expiryDueMs : dueMs);
   }
 
   #isTimeAwaited(): boolean {

@@ -3,10 +3,10 @@ import { BOUNDS, type Bounds } from "../../../../core/base/bounds.ts";
 import { equalBytes } from "../../../../core/base/bytes.ts";
 import type { Failure } from "../../../../core/base/errors.ts";
 import type { Slot } from "../../../../core/base/ids.ts";
-import { SLOT_KEYS_MAX } from "../../../../core/base/limits.ts";
+import { RANGE_READ_BYTES_MAX, SLOT_KEYS_MAX, VALUE_BYTES_MAX } from "../../../../core/base/limits.ts";
 import { SerialMap } from "../../../../core/base/serial-map.ts";
 import type { Batch, Operation } from "../../../../core/kv/command.ts";
-import { workInKeys } from "../../../../core/kv/command.ts";
+import { rewritesOf, workInKeys } from "../../../../core/kv/command.ts";
 import type { Value } from "../../../../core/paxos/value.ts";
 import type { Origin } from "../../replies.ts";
 import type { EncodedCommand } from "./encoded-command.ts";
@@ -14,12 +14,17 @@ import type { EncodedCommand } from "./encoded-command.ts";
 /** The size of the commands waiting to be proposed. Further ones fail with `overloaded`. */
 export const QUEUED_BYTES_MAX = 64 * 1024 * 1024;
 
+/** A slot's changes are in memory together, and each rewritten value may be of the largest size. */
+const BATCH_REWRITES_MAX = Math.floor(RANGE_READ_BYTES_MAX / VALUE_BYTES_MAX);
+
 /** An admitted command. Its bytes are replicated unchanged, and its decoded form is applied locally. */
 export interface Admitted extends EncodedCommand {
   /** Undefined for internal commands, which need no reply. */
   readonly origin: Origin | undefined;
   /** The original payload, if the leader has rewritten the operation. Used to detect retries. */
   readonly sentPayload?: Uint8Array;
+  /** See `RewrittenValues.extraBytesOf`. */
+  readonly extraBytes?: number;
 }
 
 export interface ProposedBatch {
@@ -30,6 +35,8 @@ export interface ProposedBatch {
   readonly bytes: Uint8Array;
   /** Whether followers may answer the writes that they have forwarded. */
   readonly sharesVote?: true;
+  /** The total of its commands, or the size that its step of a range delete counts as. */
+  readonly extraBytes?: number;
 }
 
 /**
@@ -57,10 +64,10 @@ export class Proposals {
     return this.#bounds.queuedCommands.isReachedBy(this.queued) || this.#queuedBytes >= QUEUED_BYTES_MAX;
   }
 
-  /** The total size of the commands that are queued or waiting for their slot. */
+  /** The total size of the commands that are queued or waiting for their slot, including their `extraBytes`. */
   get bytes(): number {
-    let bytes = this.#queuedBytes;
-    for (const batch of this.#bySlot.values()) bytes += batch.bytes.length;
+    let bytes = this.#queuedBytes + totalExtraBytes(this.#queue.slice(this.#head));
+    for (const batch of this.#bySlot.values()) bytes += batch.bytes.length + (batch.extraBytes ?? 0);
     return bytes;
   }
 
@@ -78,12 +85,12 @@ export class Proposals {
     return this.#queue.slice(this.#head).some(({ command }) => test(command.operation));
   }
 
-  /** The number of queued and proposed operations that match the predicate. */
-  countPending(test: (operation: Operation) => boolean): number {
-    let count = this.#queue.slice(this.#head).filter(({ command }) => test(command.operation)).length;
+  /** The queued and proposed operations. */
+  get pending(): readonly Operation[] {
+    const operations = this.#queue.slice(this.#head).map(({ command }) => command.operation);
     for (const { batch } of this.#bySlot.values())
-      count += batch.commands.filter(({ operation }) => test(operation)).length;
-    return count;
+      for (const { operation } of batch.commands) operations.push(operation);
+    return operations;
   }
 
   enqueue(admitted: Admitted): void {
@@ -107,12 +114,17 @@ export class Proposals {
     const { batchCommands, batchBytes } = this.#bounds;
     let bytes = 0;
     let keys = 0;
+    let rewrites = 0;
     let end = this.#head;
     while (end < this.#queue.length && !batchCommands.isReachedBy(end - this.#head)) {
       const next = this.#queue[end] as Admitted;
       const nextBytes = next.bytes.length;
       const nextKeys = workInKeys(next.command.operation);
-      const isFull = batchBytes.isExceededBy(bytes + nextBytes) || keys + nextKeys > SLOT_KEYS_MAX;
+      rewrites += rewritesOf(next.command.operation).length;
+      const isFull =
+        batchBytes.isExceededBy(bytes + nextBytes) ||
+        keys + nextKeys > SLOT_KEYS_MAX ||
+        rewrites > BATCH_REWRITES_MAX;
       if (end > this.#head && isFull) break;
       bytes += nextBytes;
       keys += nextKeys;
@@ -161,4 +173,8 @@ export class Proposals {
     this.#bySlot = new SerialMap();
     return { queued, proposed };
   }
+}
+
+export function totalExtraBytes(admitted: readonly Admitted[]): number {
+  return admitted.reduce((sum, { extraBytes = 0 }) => sum + extraBytes, 0);
 }

@@ -27,7 +27,8 @@ import type { Origin } from "../../replies.ts";
 import type { EncodedCommand } from "./encoded-command.ts";
 import { VoteSharing } from "./forwarded-writes.ts";
 import { type Proposal, ProposalOrder } from "./proposal-order.ts";
-import type { Admitted, Proposals, ProposedBatch } from "./proposals.ts";
+import { type Admitted, type Proposals, type ProposedBatch, totalExtraBytes } from "./proposals.ts";
+import { RewrittenValues } from "./rewritten-values.ts";
 import { notUpgraded, raisedVersion, unfinishableReason, usableVersion } from "./upgrade.ts";
 
 const NOT_READY = failure("no_leader", "not_applied", "the new leader is still applying its log; try again");
@@ -41,6 +42,7 @@ export class Writes {
   readonly voteSharing: VoteSharing;
   readonly #context: GroupContext;
   readonly #proposals: Proposals;
+  readonly #rewritten: RewrittenValues;
   #hasWork = false;
   /** A new leader can stamp and propose batches only after applying all slots below this one. */
   #readyAt: Slot | undefined;
@@ -52,6 +54,7 @@ export class Writes {
   constructor(context: GroupContext) {
     this.#context = context;
     this.#proposals = context.proposals;
+    this.#rewritten = new RewrittenValues(context);
     this.voteSharing = new VoteSharing(context);
     this.order = new ProposalOrder(context);
   }
@@ -88,7 +91,8 @@ export class Writes {
     this.#hasWork = true;
     this.#iterationTimeMs ??= time.timeMs;
     const isFinish = command.operation.kind === "finish-upgrade";
-    const noSpace = this.#spaceRefusal(bytes.length);
+    const extraBytes = this.#rewritten.extraBytesOf(command.operation);
+    const noSpace = this.#spaceRefusal(bytes.length, extraBytes);
     const refusal =
       (isFinish ? unfinishableReason(this.#context) : this.#otherLeaseReason(command.operation)) ??
       admissionRefusal(command, {
@@ -105,8 +109,8 @@ export class Writes {
     // Until it has applied its log, a new leader offers clients its wall clock. A new deadline would be too far again.
     if (refusal?.code === "deadline_too_far" && !time.isLeading) return replies.refuse(origin, NOT_READY);
     if (refusal !== undefined) return replies.refuse(origin, refusal);
-    space.onAdmitted(bytes.length);
-    this.#proposals.enqueue({ origin, bytes, principal, source, command, recheck });
+    space.onAdmitted(bytes.length + extraBytes);
+    this.#proposals.enqueue({ origin, bytes, principal, source, command, recheck, extraBytes });
   }
 
   /** Call on the leader once its first entry, the last one below `chosen`, has been chosen. */
@@ -126,6 +130,7 @@ export class Writes {
     const { time } = this.#context;
     if (this.#readyAt !== undefined) this.#becomeReady(this.#readyAt);
     this.#iterationTimeMs = undefined;
+    this.#rewritten.forget();
     this.#stamp = time.canStamp ? time.stamp() : undefined;
     if (time.isLeading) this.order.queueUpkeep();
   }
@@ -142,13 +147,14 @@ export class Writes {
   onProposed(slot: Slot, proposed: ProposedBatch): void {
     this.#proposals.proposed(slot, proposed);
     this.voteSharing.onProposed(slot, proposed);
-    this.order.onProposed(slot, proposed.origins.length === 0);
+    this.order.onProposed(slot);
   }
 
   /** Call when this node is a follower. If it just lost leadership, fails all pending commands. */
   stopLeading(): void {
     this.#readyAt = undefined;
     this.#iterationTimeMs = undefined;
+    this.#rewritten.forget();
     this.#hasWork = false;
     if (!this.#context.time.isLeading && this.#proposals.isEmpty) return;
     this.#context.time.stopLeading();
@@ -170,9 +176,9 @@ export class Writes {
   /** The state machine does not limit `principal-create`, and clients cannot decode a table far beyond the limit. */
   #pendingPrincipals({ kind }: Operation): number {
     if (kind !== "principal-create") return 0;
-    return this.#proposals.countPending(
+    return this.#proposals.pending.filter(
       (other) => other.kind === kind || (other.kind === "change-access" && addsRow(other.change)),
-    );
+    ).length;
   }
 
   /** A holder must not renew a different lease that has reused its lease's id. */
@@ -184,12 +190,14 @@ export class Writes {
   }
 
   /** Clients do not retry `no_space`, so they must not receive it from a leader that has a successor with space. */
-  #spaceRefusal(commandBytes: number): Failure | undefined {
+  #spaceRefusal(commandBytes: number, extraBytes: number): Failure | undefined {
     const { space, consensus, group } = this.#context;
     const { quorumSpace } = consensus;
     const refusal = space.refusal(group, quorumSpace);
+    // A single node has no follower that could drop a large entry. It is at risk only if it cannot flush the result.
+    const isSizeChecked = consensus.membership.members.length > 1 || extraBytes > 0;
     if (refusal === undefined)
-      return consensus.membership.members.length > 1 ? space.sizeRefusal(group, commandBytes) : undefined;
+      return isSizeChecked ? space.sizeRefusal(group, commandBytes + extraBytes) : undefined;
     if (quorumSpace !== "enough" || !consensus.mustStepAside()) return refusal;
     return failure(
       "unavailable",
@@ -218,7 +226,7 @@ export class Writes {
     this.order.onLeading(firstAdmin);
   }
 
-  #batchOf({ admitted, earlierMs }: Proposal, stamp: Stamp): ProposedBatch {
+  #batchOf({ admitted, earlierMs, stepBytes = 0 }: Proposal, stamp: Stamp): ProposedBatch {
     const origins: (Origin | undefined)[] = [];
     const commands: Command[] = [];
     const encoded: Uint8Array[] = [];
@@ -237,7 +245,8 @@ export class Writes {
       ...raisedVersion(this.#context, commands),
       ...sourcesOf(admitted),
     };
-    const proposed = { batch, origins, bytes: encodeBatch(batch, encoded) };
+    const extraBytes = stepBytes + totalExtraBytes(admitted);
+    const proposed = { batch, origins, bytes: encodeBatch(batch, encoded), extraBytes };
     return this.voteSharing.allows(proposed) ? { ...proposed, sharesVote: true } : proposed;
   }
 

@@ -1,4 +1,5 @@
 import t from "tap";
+import { modifyOperation } from "../../../../../src/client/arguments/operations.ts";
 import { txnOperation } from "../../../../../src/client/arguments/txn.ts";
 import { BOUNDS } from "../../../../../src/core/base/bounds.ts";
 import { BALLOT_ZERO, slot } from "../../../../../src/core/base/ids.ts";
@@ -69,6 +70,21 @@ t.test("the commands of one batch change no more keys than one slot may", async 
   enqueue(proposals, 6, 10);
   const batches = Array.from({ length: 4 }, () => proposals.takeBatch().map((one) => one.origin?.id));
   t.strictSame(batches, [[1, 2, 3], [4], [5], [6]]);
+});
+
+t.test("a batch of appends to the largest values writes at most 64 MiB", async (t) => {
+  const proposals = new Proposals();
+  const append = { op: "append", argument: "x" } as const;
+  const operations = [
+    modifyOperation("a", append, {}),
+    txnOperation({ do: [{ modify: "a", op: "json-merge", argument: "{}" }] }),
+  ];
+  for (let id = 0; id < 50; id++)
+    for (const operation of operations) enqueue(proposals, id, 10, { ...COMMAND, operation });
+  t.strictSame(
+    Array.from({ length: 3 }, () => proposals.takeBatch().length),
+    [42, 42, 16],
+  );
 });
 
 t.test("the queue is bounded by count and by bytes", async (t) => {

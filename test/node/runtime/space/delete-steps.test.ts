@@ -1,0 +1,35 @@
+import t from "tap";
+import { RESERVE_BYTES } from "../../../../src/node/runtime/space/room.ts";
+import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
+
+const KEYS = 1000;
+const STEP_KEYS = 50;
+
+t.test("a range delete on a nearly full disk waits for space, and all else continues", async (t) => {
+  for (const members of [1, 3]) {
+    const { cluster, client, ended, leader } = virtualCluster(members);
+    const keyCount = () => leader().groups[0]?.state.machine.keyCount ?? 0;
+    const alarms = () => leader().status()?.alarms.join("\n");
+    const fill = (leftBytes: number): Promise<unknown> => {
+      for (const { storage } of cluster.members) storage.fill(leftBytes);
+      return cluster.runFor(2000);
+    };
+    const keys = Array.from({ length: KEYS }, (_, index) => `a/${index}`.padEnd(500, "-"));
+    await ended(client.putAll(keys.map((key) => [key, "old"] as const)));
+    await ended(client.put("session", "", { ttlMs: 15_000 }));
+    await cluster.runFor(6000);
+    await fill(0.3 * RESERVE_BYTES);
+
+    await ended(client.deleteRange({ prefix: "a/", stepKeys: STEP_KEYS, timeoutMs: 1000 }));
+    const before = leader().status()?.chosen ?? 0;
+    await cluster.runFor(10_000);
+    t.equal(keyCount(), KEYS - STEP_KEYS, "only the first step was taken, and the session has expired");
+    t.ok((leader().status()?.chosen ?? 0) - before < 5, "the log does not grow meanwhile");
+    t.match(alarms(), /no room to finish a range delete/);
+    t.equal(await ended(client.getText("b")), undefined);
+
+    await fill(2 ** 40);
+    t.equal(keyCount(), 0);
+    t.notMatch(alarms(), /range delete/);
+  }
+});
