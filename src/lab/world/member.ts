@@ -12,6 +12,7 @@ import type {
   Member as PaxosMember,
 } from "../../core/paxos/membership/membership.ts";
 import { memberOf } from "../../core/paxos/membership/membership-step.ts";
+import { DATAGRAM_BYTES_SAFE } from "../../core/transport/packets/packet.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
 import type { AlarmKind } from "../../core/wire/alarm.ts";
 import { MESSAGE_TYPE } from "../../core/wire/payload.ts";
@@ -38,6 +39,10 @@ import { isOfAcceptor, isOfRootGroup, payloadName } from "./payload-names.ts";
 import { addressText, type WorldContext } from "./simulated-network.ts";
 import type { Keeping } from "./swarm-plan.ts";
 import { watchedTransport } from "./watched-transport.ts";
+
+/** Members with higher ids have jumbo frames, so that larger clusters have links whose packets grow while messages wait. */
+const JUMBO_ABOVE_ID = 3;
+const JUMBO_BYTES = 8972;
 
 /** Short enough that encrypted links are replaced during a run. */
 const LINK_AGE_MS_MAX = 20_000;
@@ -310,6 +315,7 @@ export class Member {
         bounds: this.#options.bounds,
         gatewayStream: this.#options.openGateway?.(host),
         isSameHost: isLoopback,
+        unfragmentedBytes: () => (this.id > JUMBO_ABOVE_ID ? JUMBO_BYTES : DATAGRAM_BYTES_SAFE),
         disk: () => this.storage.space(),
         processorMs: () => host.processor.usedMs,
         onStep: (step) => this.#onStep(step),
