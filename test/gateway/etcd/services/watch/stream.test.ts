@@ -87,3 +87,14 @@ for (const code of ["no_leader", "overloaded"] as const) {
     t.same(await exchange(), ["progress 2", "created", "PUT a/1=1"]);
   });
 }
+
+t.test("watches with long backlogs take turns", async (t) => {
+  const api = await SimulatedEtcdApi.with(t);
+  const keys = Array.from({ length: 600 }, (_, at) => `${at % 2 === 0 ? "a" : "b"}/${at}`);
+  for (const value of "123456") await api.wait(api.client.putAll(keys.map((key) => [key, value])));
+  const requests = ["a", "b"].map((name) => ({ createRequest: { ...under(name), startRevision: 2 } }));
+  const lines = await openStream(t, api)(...requests);
+  const order = lines.map((line) => /^PUT (.)/.exec(line)?.[1] ?? "").join("");
+  t.equal(order.length, 3600);
+  t.match(order.replaceAll(/(.)\1+/g, "$1"), /abab/);
+});
