@@ -8,13 +8,14 @@ import type { Attempt, Call } from "./call.ts";
 
 /**
  * Calls queued behind in-flight ones. This applies backpressure to senders and keeps the links free for urgent traffic.
- * Each group has its own queue, so a group without a quorum does not block the others.
+ * Each group has its own queue, so a group without a quorum does not block the others. So do its reads with a minimum
+ * revision, which may be waiting for one of this client's writes.
  */
 export class Backlog {
   readonly calls = new Set<Call>();
   readonly #clock: Clock;
   readonly #handler: JobHandler<Attempt>;
-  readonly #queues = new Map<GroupId, FairQueue<Attempt>>();
+  readonly #queues = new Map<number, FairQueue<Attempt>>();
 
   constructor(clock: Clock, handler: JobHandler<Call>) {
     this.#clock = clock;
@@ -36,7 +37,11 @@ export class Backlog {
     if (cost === undefined) return "now";
     const bytes = request.kind === "mutate" ? request.command.length : 0;
     const job = { sender: "", connection: undefined, isUrgent: isUrgent(operation), cost, bytes, deadlineMs };
-    const ticket = this.#queueOf(group).add({ call, group, ...job }, nowMs);
+    const queue = this.#queueOf(
+      group,
+      "consistency" in request && request.consistency.minRevision !== undefined,
+    );
+    const ticket = queue.add({ call, queue, ...job }, nowMs);
     if ("code" in ticket) return ticket;
     call.ticket = ticket;
     if (ticket.state === "started") return "now";
@@ -50,7 +55,7 @@ export class Backlog {
     if (ticket === undefined) return;
     call.ticket = undefined;
     if (ticket.state !== "started") this.calls.delete(call);
-    this.#queueOf(ticket.job.group).end(ticket, answerBytes);
+    ticket.job.queue.end(ticket, answerBytes);
   }
 
   noteWait(sender: string, waitedMs: number): void {
@@ -71,11 +76,12 @@ export class Backlog {
     this.run();
   }
 
-  #queueOf(group: GroupId): FairQueue<Attempt> {
-    const known = this.#queues.get(group);
+  #queueOf(group: GroupId, awaitsRevision = false): FairQueue<Attempt> {
+    const key = 2 * group + Number(awaitsRevision);
+    const known = this.#queues.get(key);
     if (known !== undefined) return known;
     const queue = new FairQueue(this.#clock, this.#handler);
-    this.#queues.set(group, queue);
+    this.#queues.set(key, queue);
     return queue;
   }
 }

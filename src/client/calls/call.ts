@@ -1,8 +1,8 @@
-import type { Job, Ticket } from "../../core/admission/fair-queue.ts";
+import type { FairQueue, Job, Ticket } from "../../core/admission/fair-queue.ts";
 import { assert } from "../../core/base/assert.ts";
 import { doubledPauseMs } from "../../core/base/back-off.ts";
 import { ANSWERS_OF_THE_LOG, type ErrorCode, type Failure } from "../../core/base/errors.ts";
-import { type GroupId, ROOT_GROUP, type Slot } from "../../core/base/ids.ts";
+import { ROOT_GROUP, type Slot } from "../../core/base/ids.ts";
 import type { Random } from "../../core/base/seams.ts";
 import type { CallRecord, CallTerms } from "../../core/calls/call.ts";
 import type { IdOptions } from "../../core/calls/request-id.ts";
@@ -64,7 +64,7 @@ export interface Call extends CallRecord {
 /** A backlog entry for an attempt. */
 export interface Attempt extends Job {
   readonly call: Call;
-  readonly group: GroupId;
+  readonly queue: FairQueue<Attempt>;
 }
 
 export const PARKED: CallPhase = { kind: "parked" };

@@ -65,7 +65,7 @@ export class Window {
 
   /**
    * Starts a new period. Requests older than the previous period release their capacity: they are blocked on something
-   * else, such as a future revision, and must not hold up other requests.
+   * else, such as a lagging replica, and must not hold up other requests.
    */
   beginPeriod(wasFull: boolean): void {
     this.#old = this.#young;

@@ -29,6 +29,8 @@ export interface Origin {
   isAnswerable?: boolean;
   /** Admission control sets this while it holds the request. It receives the reply, and its encoded size. */
   onReplied?: ((reply: Reply, bytes: number) => void) | undefined;
+  /** Admission control sets this too. Call when a read begins to wait for a revision, to free its capacity for others. */
+  onBlocked?: (() => void) | undefined;
   /** Set at the leader while memory for stored results is short. It receives the outcome of a write. */
   onApplied?: (outcome: CommandOutcome) => void;
 }

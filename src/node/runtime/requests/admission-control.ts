@@ -103,6 +103,8 @@ export class AdmissionControl {
     else ofLink.set(origin.id, open);
     if (command !== undefined) this.#writes.set(hashOf(command), open);
     origin.onReplied = (reply, bytes) => this.#onReplied(open, reply, bytes);
+    if ("consistency" in job.request && job.request.consistency.minRevision !== undefined)
+      origin.onBlocked = () => this.#queue.end(ticket);
     if (ticket.state === "waiting" && origin.call === undefined)
       this.#handler.onWait(origin.link, this.#queue.waitOf(ticket));
     return ticket.state === "started";

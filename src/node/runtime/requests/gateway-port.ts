@@ -29,6 +29,8 @@ import type { AnswerObserver } from "../node-recorder.ts";
 
 /** The final attempt starts this long before the deadline, so that an error still arrives in time. */
 const NOTICE_MS = 50;
+/** A wait ends only at a tick, so a retry that has less time left could miss its deadline. */
+const ENDING_MS = 500;
 
 export const CALLER_GONE = failure("timeout", "not_applied", "the client disconnected");
 
@@ -139,6 +141,11 @@ export class GatewayCall {
     this.request = request;
     this.bytes = bytes;
     this.deadlineMs = port.context.clock.nowMs() + head.timeoutMs;
+  }
+
+  /** Whether this attempt is a retry that should be refused rather than wait, so that the gateway learns the cause. */
+  get isEnding(): boolean {
+    return this.#attempts > 1 && this.deadlineMs - this.#port.context.clock.nowMs() < ENDING_MS;
   }
 
   /** The request for a retry, with a reduced timeout. */

@@ -30,6 +30,11 @@ const LINEARIZABLE: Freshness = { level: "linearizable" };
 const ITERATION_MS = 10;
 /** These reads then pause for this many iterations, since each iteration receives only a few dozen datagrams. */
 const PAUSE_ITERATIONS = 8;
+/**
+ * A revision may never come, and its reader may be gone. A read therefore waits for it only for this share of its timeout,
+ * so that `behind` arrives in time, for at most `msMax`, and while fewer than `readsMax` reads wait. Its client then retries.
+ */
+const REVISION_WAIT = { share: 0.8, msMax: 60_000, readsMax: 4_096 };
 
 /**
  * Pending reads. A linearizable read obtains a confirmed read index and waits until it is applied. A sequential read waits
@@ -147,12 +152,21 @@ export class Reads {
       (floor) =>
         floor.isConfirmed && floor.applied > chosen && (leader === NOBODY || floor.ballot !== ballot),
     );
-    for (const { read, confirmed } of this.#waiting.takeExpired(this.#context.clock.nowMs())) {
+    const nowMs = this.#context.clock.nowMs();
+    if (this.isWaiting)
+      this.refuseWhere((read) => (this.#isRevisionOverdue(read, nowMs) ? BEHIND : undefined));
+    for (const { read, confirmed } of this.#waiting.takeExpired(nowMs)) {
       const reason = confirmed
         ? BEHIND
         : failure("timeout", "not_applied", "timed out waiting for a read quorum");
       this.#context.replies.refuse(read.origin, reason);
     }
+  }
+
+  #isRevisionOverdue({ request, deadlineMs }: WaitingRead, nowMs: number): boolean {
+    const { consistency, timeoutMs } = request;
+    if ((consistency.minRevision ?? 0) <= this.#context.state.machine.revision) return false;
+    return nowMs >= deadlineMs - timeoutMs + Math.min(REVISION_WAIT.share * timeoutMs, REVISION_WAIT.msMax);
   }
 
   /** A member that is far behind fails fast, so that its clients have time to try another. */
@@ -163,13 +177,21 @@ export class Reads {
 
   #await(floor: Floor, read: WaitingRead): void {
     const { applied, machine } = this.#context.state;
-    // A revision from the next owner may never be reached here.
-    const refusal =
-      floor.revision > machine.revision ? readRefusal(machine.ownedShards, read.request) : undefined;
-    if (refusal !== undefined) return this.#context.replies.refuse(read.origin, refusal);
+    if (floor.revision > machine.revision) return this.#awaitRevision(floor, read);
     if (!isReached(floor, this.#context.state)) return this.#waiting.waitFor(floor, [read]);
     this.#staleness.onApplied(applied);
     this.#answerInTime(read, floor.isConfirmed);
+  }
+
+  #awaitRevision(floor: Floor, read: WaitingRead): void {
+    const { state, replies } = this.#context;
+    const { origin, request } = read;
+    const mayWait = this.#waiting.count < REVISION_WAIT.readsMax && !origin.call?.isEnding;
+    // A revision from the next owner may never be reached here.
+    const refusal = readRefusal(state.machine.ownedShards, request) ?? (mayWait ? undefined : BEHIND);
+    if (refusal !== undefined) return replies.refuse(origin, refusal);
+    origin.onBlocked?.();
+    this.#waiting.waitFor(floor, [read]);
   }
 
   /**

@@ -275,3 +275,17 @@ t.test("a read is refused at once while too many wait", async (t) => {
   t.equal(bench.told.size, 0);
   t.equal(bench.ask({ level: "linearizable" }), "overloaded");
 });
+
+t.test(
+  "reads that wait for a revision leave room for others, and do not stay for their whole timeout",
+  async (t) => {
+    const bench = new Bench();
+    const future: Consistency = { level: "stale", minRevision: 99 };
+    for (let count = 0; count < WAITING_READS_MAX; count++) bench.ask(future, 3_600_000);
+    t.equal(bench.last, "behind");
+    t.strictSame(bench.ask({ level: "stale" }), { level: "stale" });
+    bench.nowMs += 60_000;
+    bench.reads.expire();
+    t.equal(bench.reads.isWaiting, false);
+  },
+);
