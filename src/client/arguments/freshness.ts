@@ -35,6 +35,12 @@ export function consistencyOf(
   }
 }
 
+/** The options for continuing a read that has shown this revision. A stale read may continue at a replica that lacks it. */
+export function continuedFrom<Options extends ReadOptions>(options: Options, revision: number): Options {
+  if (options.consistency !== "stale") return options;
+  return { ...options, minRevision: Math.max(options.minRevision ?? 0, revision) };
+}
+
 /** Linearizable reads go to the leader, weaker ones to any replica. */
 export function readTarget({ consistency = "linearizable" }: ReadOptions): {
   readonly kind: "leader" | "replica";

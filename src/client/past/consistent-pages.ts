@@ -4,6 +4,7 @@ import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.t
 import { keyText } from "../../core/kv/key-text.ts";
 import type { RangeItem } from "../../core/wire/reply-messages.ts";
 import { requestOptionsOf } from "../arguments/deadline.ts";
+import { continuedFrom } from "../arguments/freshness.ts";
 import { intervalOf } from "../arguments/key-bytes.ts";
 import type { Client } from "../client.ts";
 import type { IntervalOptions, RangeOptions, Revisions } from "../options.ts";
@@ -53,7 +54,12 @@ export async function* consistentPages(client: Source, options: RangeOptions, ke
     if (reading !== "past") page = await client.range(rest);
     if (reading === "unchanged" && page.revision !== revision) reading = "past";
     if (reading === "past")
-      page = await withTimesLeft(client, await pastPage(client, rest, revision), whole, revision);
+      page = await withTimesLeft(
+        client,
+        await pastPage(client, rest, revision),
+        continuedFrom(whole, revision),
+        revision,
+      );
   }
 }
 

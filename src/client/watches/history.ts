@@ -1,7 +1,6 @@
 import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
-import type { Question } from "../../core/calls/question.ts";
 import { requestOptionsOf } from "../arguments/deadline.ts";
-import { consistencyOf, readTarget } from "../arguments/freshness.ts";
+import { consistencyOf, continuedFrom, readTarget } from "../arguments/freshness.ts";
 import { bytesOf } from "../arguments/key-bytes.ts";
 import { wholeNumber } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
@@ -15,20 +14,27 @@ import { changeOf } from "./watch-poll.ts";
 
 /** Iterates over a key's changes, newest first. Throws synchronously for an invalid key or unknown option. */
 export function historyOf(caller: Caller, key: Bytes, options: HistoryOptions) {
-  const consistency = consistencyOf(options, READ_NAMES.history);
-  return walk(caller, { key: bytesOf(key), consistency }, options);
+  consistencyOf(options, READ_NAMES.history);
+  return walk(caller, bytesOf(key), { ...options });
 }
 
 async function* walk(
   caller: Caller,
-  { key, consistency }: Pick<Question<"history">, "key" | "consistency">,
+  key: Uint8Array,
   options: HistoryOptions,
 ): AsyncGenerator<KeyChange, void, undefined> {
   const limit = options.limit === undefined ? Number.POSITIVE_INFINITY : wholeNumber(options.limit, "limit");
   let before = options.before === undefined ? 0 : wholeNumber(options.before, "before");
   const { atMs } = atOf(options, "before");
-  if (atMs !== undefined)
-    before = (await revisionAt(caller, new Date(atMs), { ...requestOptionsOf(options), key })).revision + 1;
+  let consistency = consistencyOf(options, READ_NAMES.history);
+  const continueBefore = (revision: number): void => {
+    before = revision;
+    consistency = consistencyOf(continuedFrom(options, revision - 1), READ_NAMES.history);
+  };
+  if (atMs !== undefined) {
+    const asked = { ...requestOptionsOf(options), key };
+    continueBefore((await revisionAt(caller, new Date(atMs), asked, consistency)).revision + 1);
+  }
   const target = atKey(readTarget(options), key);
   for (let told = 0; told < limit; ) {
     const page = { before, limit: Math.min(limit - told, EVENTS_PAGE_MAX), bytesMax: EVENTS_PAGE_BYTES_MAX };
@@ -38,6 +44,6 @@ async function* walk(
     told += events.length;
     const last = events.at(-1);
     if (!more || last === undefined) return;
-    before = last.revision;
+    continueBefore(last.revision);
   }
 }

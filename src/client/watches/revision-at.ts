@@ -2,11 +2,13 @@ import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import type { Question } from "../../core/calls/question.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { locate } from "../../core/kv/shards/location.ts";
+import { type Consistency, LINEARIZABLE } from "../../core/wire/request-messages.ts";
+import { readTarget } from "../arguments/freshness.ts";
 import { validateOptions } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import { wallMsOf } from "../arguments/past.ts";
 import type { Caller } from "../calls/caller.ts";
-import { atKey, LEADER, type Target } from "../calls/target.ts";
+import { atKey, type Target } from "../calls/target.ts";
 import type { RevisionAtOptions } from "../options.ts";
 import type { RevisionAtReply } from "../replies.ts";
 import { watchedInterval } from "./watches.ts";
@@ -22,21 +24,24 @@ export async function revisionAt(
   caller: Caller,
   time: Date,
   options: RevisionAtOptions,
+  consistency: Consistency = LINEARIZABLE,
 ): Promise<RevisionAtReply> {
   validateOptions("option", options, READ_NAMES.revisionAt);
   const isNamed = [options.key, options.prefix, options.start, options.end].some((one) => one !== undefined);
   const interval = watchedInterval(isNamed ? options : { key: LOWEST_KEY });
   const atMs = wallMsOf(time, "time");
   const ask = async (target: Target): Promise<RevisionAtReply> => {
-    const { next, wallMs = atMs } = (await caller.ask(target, watchStart(interval, atMs), options)).body;
+    const question = { ...watchStart(interval, atMs), consistency };
+    const { next, wallMs = atMs } = (await caller.ask(target, question, options)).body;
     return { revision: next - 1, time: new Date(wallMs) };
   };
+  const target = readTarget({ consistency: consistency.level });
   // Query the root group first, because its `moved` response refreshes this client's shard map.
-  return ask(LEADER).catch((error: unknown) => {
+  return ask(target).catch((error: unknown) => {
     if (!hasCode(error, "moved")) throw error;
     if (locate(caller.map.prefixes, interval).kind === "spread")
       throw new KvdError(failure("cross_shard", "not_applied", SHARDED));
-    return ask(atKey({ kind: "leader" }, interval.start));
+    return ask(atKey(target, interval.start));
   });
 }
 

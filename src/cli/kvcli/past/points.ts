@@ -1,11 +1,15 @@
 import type { Client } from "../../../client/client.ts";
-import type { KeysOptions, PastPoint, Revisions } from "../../../client/options.ts";
+import type { KeysOptions, PastPoint, ReadOptions, Revisions } from "../../../client/options.ts";
 import { formatRevisions, parsePoint } from "../../../client/past/revisions.ts";
+import { KvdError } from "../../../core/base/errors.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
 import type { Arguments, Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
 import { timeOption, timeText } from "../../shared/syntax/time-option.ts";
+
+/** Looking up a time's revision needs a leader. A read that needs none waits only this long for it. */
+const LOOKUP_MS = 1_000;
 
 /** Parses an optional revision or time. */
 export function pointOption(args: Arguments, name: string): PastPoint | undefined {
@@ -35,9 +39,9 @@ export function pastOf(args: Arguments): { readonly revision?: number; readonly 
 export async function tellRevisionAt(
   run: Run,
   client: Client,
-  read: KeysOptions & { readonly at?: Date },
+  read: KeysOptions & Pick<ReadOptions, "consistency"> & { readonly at?: Date },
 ): Promise<void> {
-  const { key, prefix, start, end, at } = read;
+  const { key, prefix, start, end, at, consistency = "linearizable" } = read;
   if (at === undefined || run.args.flag("quiet")) return;
   const keys = {
     ...(key && { key }),
@@ -45,7 +49,16 @@ export async function tellRevisionAt(
     ...(start && { start }),
     ...(end && { end }),
   };
-  tellRevision(run, at, await client.revisions({ ...keys, at }));
+  const needsLeader = consistency === "linearizable";
+  try {
+    tellRevision(
+      run,
+      at,
+      await client.revisions({ ...keys, at, ...(!needsLeader && { timeoutMs: LOOKUP_MS }) }),
+    );
+  } catch (error) {
+    if (needsLeader || !(error instanceof KvdError && error.failure.retryable)) throw error;
+  }
 }
 
 /** If the point is a time, prints the corresponding revision to stderr. */
