@@ -275,7 +275,7 @@ export class Operator {
     return pullSnapshot(ask, options, this.#caller.timers);
   }
 
-  /** Sets the leader lease of the whole cluster, in ms; 0 turns it off. */
+  /** Sets the leader lease of the root group, in ms; 0 turns it off. */
   async setLeaderLease(leaderLeaseMs: number, options: ChangeOptions = {}): Promise<void> {
     await this.#caller.change(() => ({ kind: "configure", leaderLeaseMs }), options);
   }

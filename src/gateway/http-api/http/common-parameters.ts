@@ -21,7 +21,7 @@ export const CONSISTENCY: Parameter = {
   kind: "choice",
   values: LEVELS,
   describe:
-    "linearizable: sees every change acknowledged before the request; sequential: at least what this node's clients have seen; stale: a node's local state",
+    "linearizable: sees every change acknowledged before the request; sequential: at least what this node's clients have seen since it started; stale: a node's local state",
 };
 
 export const READ_PARAMETERS: readonly Parameter[] = [
@@ -87,8 +87,11 @@ export function readOptionsOf({ query, headers }: Input, byDefault: ReadLevel): 
   const maxStalenessMs = query.duration("max_staleness", STALENESS_MS_MAX);
   if (maxStalenessMs !== undefined && consistency !== "stale")
     throw badRequest("max_staleness requires consistency=stale");
+  const named = query.integer("min_revision", 0, Number.MAX_SAFE_INTEGER);
+  const header = headers["kvd-min-revision"];
+  // A link to the next page keeps its parameter, while the client's header may have advanced.
   const minRevision =
-    query.integer("min_revision", 0, Number.MAX_SAFE_INTEGER) ?? revisionHeader(headers["kvd-min-revision"]);
+    named === undefined ? revisionHeader(header) : Math.max(named, wholeNumberOf(`${header}`) ?? 0);
   return {
     consistency,
     ...(maxStalenessMs === undefined ? {} : { maxStalenessMs }),

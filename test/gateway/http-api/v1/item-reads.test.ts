@@ -1,4 +1,6 @@
 import t from "tap";
+import { readOptionsOf } from "../../../../src/gateway/http-api/http/common-parameters.ts";
+import type { Input } from "../../../../src/gateway/http-api/http/route.ts";
 import { ITEM_READ } from "../../../../src/gateway/http-api/v1/item-reads.ts";
 import { simulatedGateway } from "../simulated-gateway.ts";
 
@@ -95,6 +97,14 @@ t.test("a least revision that is no whole number is refused, not ignored", async
       { status: 400, json: { detail: /Kvd-Min-Revision: .* expected a revision/ } },
       bad,
     );
+});
+
+t.test("with a least revision in both the query and the header, the higher one counts", async (t) => {
+  const query = { choice: () => undefined, duration: () => undefined, integer: () => 5 };
+  const least = (header: string) =>
+    readOptionsOf({ query, headers: { "kvd-min-revision": header } } as unknown as Input, "stale")
+      .minRevision;
+  t.same(["3", "9", "junk"].map(least), [5, 9, 5]);
 });
 
 t.test("the 404 for an absent key has a revision to watch from", async (t) => {
