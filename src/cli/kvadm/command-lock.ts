@@ -23,8 +23,21 @@ const RELEASE_MS = 1_000;
 /** Throws a ProgramError if the lock may have expired. Call it before each step that must not run late. */
 export type LockCheck = () => void;
 
-/** Runs `use` once no other command is changing `subject`, such as "the cluster key". */
-export async function withCommandLock<T>(
+/**
+ * Runs `use` once no other command is changing `subject`, such as "the cluster key". An outage can outlast the lock, so `use`
+ * starts again once if a check fails. It must be safe to repeat, whatever other commands have done meanwhile.
+ */
+export function withCommandLock<T>(
+  run: Run,
+  client: Client,
+  subject: string,
+  use: (checkLock: LockCheck) => Promise<T>,
+): Promise<T> {
+  const attempt = () => whileLocked(run, client, subject, use);
+  return attempt().catch((error: unknown) => (isLockLost(error) ? attempt() : Promise.reject(error)));
+}
+
+async function whileLocked<T>(
   run: Run,
   client: Client,
   subject: string,

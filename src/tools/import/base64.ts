@@ -32,8 +32,9 @@ export function encodingOf(fields: readonly unknown[]): "base64" | "text" | "mix
 
 /** A word may also be a number, a path or a hexadecimal hash. */
 function kindOf(base64: string): "encoded" | "word" | "unclear" {
-  // Short words such as `User` decode to letters of other scripts by chance.
-  const text = base64.length > 4 ? /^[\p{L}\p{M} -~\t\r\n]+$/u : /^[ -~\t\r\n]+$/;
+  if (/^\d+$/.test(base64)) return "word";
+  // Short words such as `User` decode to letters of other scripts by chance, but never to a single character.
+  const text = base64.length > 4 ? /^[\p{L}\p{M} -~\t\r\n]+$/u : /^(?:[ -~\t\r\n]+|[^\ufffd])$/;
   // `AA` is how a small binary number begins.
   if (/^AA|=$/.test(base64) || text.test(Buffer.from(base64, "base64").toString())) return "encoded";
   if (!/[a-z]/.test(base64) || !/[A-Z](?![a-z]{2})/.test(base64)) return "word";

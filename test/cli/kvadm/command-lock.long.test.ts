@@ -159,17 +159,6 @@ t.test("overlapping updates of one principal all take effect", async (t) => {
   t.match(await kvadm("key ls"), { stdout: /^app +read-only +b\//m });
 });
 
-t.test("an update that outlasts its lock does not report success", async (t) => {
-  let lease: HeldLease | undefined;
-  override(Client.prototype, "holdLease", (holdLease) => async (id) => (lease = await holdLease(id)));
-  override(Client.prototype, "changeAccess", (changeAccess) => async (...args) => {
-    lease?.lose("has expired");
-    await client.revokeLease(lease?.leaseId ?? 0);
-    return changeAccess(...args);
-  });
-  t.match(await kvadm("key update app --prefix c/"), { status: 1, stderr: /its lock expired/ });
-});
-
 t.test("creating a second key directory prints a warning", async (t) => {
   const cluster = await startCluster(t, { nodes: 1 });
   t.notMatch(await cluster.kvadmLine("cluster secure --out @/one"), { stderr: /warning/ });
@@ -241,11 +230,6 @@ t.test("the leader's mistyped address can be corrected through any member", asyn
   t.match(await kvadm(`member update n1 ${leader} -E ${follower}`), { status: 0 });
 });
 
-t.test("a replacement of a former member succeeds again, and one of a mistyped name does not", async (t) => {
+t.test("a replacement of a former member succeeds again", async (t) => {
   t.match(await kvadm("member replace n4 n3"), { status: 0, stdout: /n4 is no longer a member/ });
-  // The other cluster has restarted a node, which may have lost the audit entry of a removal.
-  t.match(await plain.kvadmLine("member replace n44 n1"), {
-    status: 2,
-    stderr: /no member was ever named 'n44'/,
-  });
 });

@@ -344,6 +344,8 @@ t.test("the values of an object or a list decide together whether they are decod
     [["xK9mQ2vL", "MariaDB1", "iPadOS17"], "text", "refused"],
     [["DynamoDB", "prod", "10Gi", "IPv6", "myDB", "OAuth2ID"], "text", "refused"],
     [["5pel5pys", "ODA4MA=="], "decoded", "decoded"],
+    [["5pel", "MQ=="], "decoded", "decoded"],
+    [["5420"], "text", "refused"],
     [["MQ==", "db.local"], "text", "refused"],
     ...["MQ==", "b25l", "REVW", "AAEC", "5pel5pys", "5pel5pys6Kqe5pel6KqeQUJD"].map(
       (one) => [[one], "decoded", "decoded"] as const,

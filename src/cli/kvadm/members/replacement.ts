@@ -3,7 +3,6 @@ import { usageError } from "../../../core/base/program-error.ts";
 import type { MembersView } from "../../../core/wire/member-messages.ts";
 import { halfDone, type Replacement, wasMember } from "../../../tools/members/replacement.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { print } from "../../shared/program/output.ts";
 import { demandYes } from "../../shared/terminal/confirmation.ts";
 
 /** Throws unless the user means to resume a replacement. If that is unclear, prompts or requires `--yes`. */
@@ -26,17 +25,16 @@ export async function confirmHalfDone(run: Run, view: MembersView, replacement: 
   await demandYes(terminal, `${caveat}: remove ${old}?`);
 }
 
-/** A finished replacement can be repeated, but a mistyped name must not look like one. */
-export async function demandFormerMember(
+/** A finished replacement can be repeated, also on a rebuilt cluster that never had the old node. But the name may be mistyped. */
+export async function warnOfUnknownName(
   run: Run,
   operator: Pick<Operator, "audit">,
   view: MembersView,
   old: string,
 ): Promise<void> {
   const verdict = await wasMember(operator, view, old);
-  const members = `the members are ${view.membership.members.map(({ name }) => name).join(", ")}`;
-  if (verdict === "no")
-    throw usageError(`no member was ever named '${old}': there is nothing to replace; ${members}`);
-  if (verdict === "unknown")
-    print(run, { note: `kvadm: warning: there is no record of a member named '${old}'; ${members}\n` });
+  if (verdict === "yes") return;
+  const finding = verdict === "no" ? "no member was ever" : "there is no record of a member";
+  const members = view.membership.members.map(({ name }) => name).join(", ");
+  run.terminal.err(`kvadm: warning: ${finding} named '${old}'; the members are ${members}\n`);
 }

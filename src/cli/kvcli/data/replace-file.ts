@@ -1,4 +1,4 @@
-import type { Stats } from "node:fs";
+import { existsSync, type Stats } from "node:fs";
 import { type FileHandle, open, readlink, realpath, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, isAbsolute } from "node:path";
 import { localError } from "../../../core/base/program-error.ts";
@@ -15,7 +15,11 @@ const NEW_MODE = 0o666;
 export function replaceFile(path: string, content: Uint8Array): Promise<readonly string[]> {
   return local(path, async () => {
     const present = await stat(path).catch(() => undefined);
-    if (present === undefined || present.isFile()) return replace(await targetOf(path), content, present);
+    if (present === undefined || present.isFile()) {
+      const target = await targetOf(path);
+      if (existsSync(dirname(target))) return replace(target, content, present);
+      return [...(await replace(path, content)), "its symbolic link, which pointed into a missing directory"];
+    }
     // A rename would put a regular file in the place of a device or a pipe.
     await writeFile(path, content);
     return [];

@@ -64,6 +64,8 @@ async function namedAccessOf(run: Run): Promise<ClusterAccess> {
 }
 
 const warned = new WeakSet<Terminal>();
+/** A pipe can be read only once, but a command may open several clients. */
+const pipedKeys = new WeakMap<Run["args"], string>();
 
 /**
  * Warns once if the selected context is not used, although no flag asked for that. `--quiet` does not suppress the
@@ -113,8 +115,10 @@ export async function keyOptionsOf(run: Run): Promise<Pick<AccessOptions, "key" 
   if (keyFile === undefined)
     return local?.keysPath === undefined ? {} : { root: { name: local.name, keysPath: local.keysPath } };
   const [, path] = keyFile;
-  const key = formatToken(readKeyFile(path));
-  return isRegularFile(path) ? { keyFile: path } : { key };
+  const key = pipedKeys.get(run.args) ?? formatToken(readKeyFile(path));
+  if (isRegularFile(path)) return { keyFile: path };
+  pipedKeys.set(run.args, key);
+  return { key };
 }
 
 /** The named context, or else the current one, if any. */

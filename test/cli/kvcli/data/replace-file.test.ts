@@ -63,3 +63,10 @@ t.test("a link to a missing file stays a link, and a pipe stays a pipe", async (
   t.same(await Promise.all([readFile(pipe), replaceFile(pipe, NEW)]), [NEW, []]);
   t.ok(statSync(pipe).isFIFO());
 });
+
+t.test("a link into a missing directory is replaced, and its loss is reported", async (t) => {
+  const link = join(tempDirectory(t), "link");
+  symlinkSync("missing/file", link);
+  t.match(await replaceFile(link, NEW), [/symbolic link/]);
+  t.same(readFileSync(link), NEW);
+});

@@ -193,8 +193,14 @@ async function update(run: Run): Promise<Result> {
     // Update permissions last, because an admin may be dropping its own.
     if (passwordHash !== undefined) await client.changeAccess({ kind: "set-password", id, passwordHash });
     if (rights !== undefined) await client.changeAccess({ kind: "set-rights", id, ...rights });
-    // A write that was delayed past the lock may have undone another update.
-    checkLock();
+    try {
+      checkLock();
+    } catch {
+      // The update is applied. Starting again would only hide that a delayed write may have undone another.
+      run.terminal.err(
+        `kvadm: warning: this update outlasted its lock, and may have undone a concurrent update of ${id}: check kvadm key ls\n`,
+      );
+    }
     return {
       ...present,
       ...rights,

@@ -5,7 +5,7 @@ import { SystemRandom } from "../../../../system/io/system-random.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";
-import { isLockLost, type LockCheck, withCommandLock } from "../../command-lock.ts";
+import { type LockCheck, withCommandLock } from "../../command-lock.ts";
 
 /** `kvadm cluster rotate-key`. */
 export const rotateKeyCommand: Command = {
@@ -16,13 +16,10 @@ export const rotateKeyCommand: Command = {
   run: rotateKey,
 };
 
-/** An outage can outlast the lock. A new rotation is then safe, whatever other runs have done meanwhile. */
 function rotateKey(run: Run): Promise<Result> {
-  return withClient(run, (client) => {
-    const attempt = () =>
-      withCommandLock(run, client, "the cluster key", (checkLock) => rotate(client, checkLock));
-    return attempt().catch((error: unknown) => (isLockLost(error) ? attempt() : Promise.reject(error)));
-  });
+  return withClient(run, (client) =>
+    withCommandLock(run, client, "the cluster key", (checkLock) => rotate(client, checkLock)),
+  );
 }
 
 /** Each of three steps completes on all members before the next, so any two members always accept each other's key. */
