@@ -33,3 +33,25 @@ t.test("a range delete on a nearly full disk waits for space, and all else conti
     t.notMatch(alarms(), /range delete/);
   }
 });
+
+t.test("a range delete takes shorter steps only if its first would not fit", async (t) => {
+  for (const [freeBytes, isWhole] of [
+    [RESERVE_BYTES / 3 + 2 ** 21, false],
+    [2 ** 40, true],
+  ] as const) {
+    const { cluster, client, ended, leader } = virtualCluster(1);
+    const keys = Array.from({ length: KEYS }, (_, index) => `a/${index}`.padEnd(1500, "-"));
+    await ended(client.putAll(keys.map((key) => [key, "old"] as const)));
+    await cluster.runFor(6000);
+    leader().storage.fill(freeBytes);
+    await cluster.runFor(2000);
+    const identity = { client: new Uint8Array(16).fill(7), sequence: 1, repeatableMs: 60_000 };
+    const remove = () => ended(client.deleteRange({ prefix: "a/", identity, timeoutMs: 1000 }));
+    const { revision } = await remove();
+    leader().storage.fill(2 ** 40);
+    await cluster.runFor(2000);
+    t.match(await remove(), { count: KEYS, revision }, "a retry gets the first result");
+    t.equal((await ended(client.get("b"))).revision === revision, isWhole);
+    t.equal(leader().groups[0]?.state.machine.keyCount, 0);
+  }
+});

@@ -13,7 +13,7 @@ import { LEASE_SENDER } from "../../../../core/kv/history/authors.ts";
 import type { NodeKeys } from "../../access/node-keys.ts";
 import type { Stamp } from "../../cluster-clock.ts";
 import type { GroupContext } from "../../group-context.ts";
-import { deleteStepBytes, isDeletePostponed } from "../../space/delete-steps.ts";
+import { deleteStepBytes, isDeletePostponed, withFittingSteps } from "../../space/delete-steps.ts";
 import { futureReason, untimedReason } from "../reads/time-reads.ts";
 import { ClockWatch } from "./clock-watch.ts";
 import { Compactor } from "./compactor.ts";
@@ -152,7 +152,8 @@ export class ProposalOrder {
     const batch = this.#proposals.takeBatch();
     const keys = batch.reduce((sum, { command }) => sum + changedKeysMax(command.operation), 0);
     this.#wasCrowded = keys > SLOT_KEYS_MAX / 2;
-    return { admitted: batch.map((one) => withOwnLeases(this.compactor.limited(one), machine)) };
+    const limited = batch.map((one) => withFittingSteps(this.compactor.limited(one), this.#context));
+    return { admitted: limited.map((one) => withOwnLeases(one, machine)) };
   }
 
   #internal(operations: readonly Operation[]): Proposal {
