@@ -93,3 +93,11 @@ t.test("an addition that outlasts its lock starts again, and writes the node fil
   t.match(await cluster.kvadmLine("member add n2 127.0.0.1:1 --out @/added.node"), { status: 0 });
   t.ok(existsSync(join(cluster.dir, "added.node")));
 });
+
+t.test("a mistyped name does not finish a replacement that is under way", async (t) => {
+  await cluster.kvadmLine("member add n2 127.0.0.1:1 --out @/added.node --if-missing");
+  t.match(await cluster.kvadmLine("member replace n11 n2"), {
+    status: 2,
+    stderr: /no member was ever named/,
+  });
+});

@@ -25,16 +25,24 @@ export async function confirmHalfDone(run: Run, view: MembersView, replacement: 
   await demandYes(terminal, `${caveat}: remove ${old}?`);
 }
 
-/** A finished replacement can be repeated, also on a rebuilt cluster that never had the old node. But the name may be mistyped. */
-export async function warnOfUnknownName(
+/**
+ * A finished replacement can be repeated, also on a rebuilt cluster that never had the old node. But if the new node's
+ * replacement looks unfinished, an unknown name is a typing error, and success would be a wrong answer.
+ */
+export async function checkFormerMember(
   run: Run,
   operator: Pick<Operator, "audit">,
   view: MembersView,
-  old: string,
+  { old, fresh }: Replacement,
 ): Promise<void> {
   const verdict = await wasMember(operator, view, old);
   if (verdict === "yes") return;
   const finding = verdict === "no" ? "no member was ever" : "there is no record of a member";
-  const members = view.membership.members.map(({ name }) => name).join(", ");
-  run.terminal.err(`kvadm: warning: ${finding} named '${old}'; the members are ${members}\n`);
+  const names = view.membership.members.map(({ name }) => name);
+  const message = `${finding} named '${old}'; the members are ${names.join(", ")}`;
+  const isUnfinished = names.some(
+    (name) => name !== fresh && halfDone(view, { old: name, fresh }) === "likely",
+  );
+  if (verdict === "no" && isUnfinished) throw usageError(message);
+  run.terminal.err(`kvadm: warning: ${message}\n`);
 }

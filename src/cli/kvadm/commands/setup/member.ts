@@ -30,7 +30,7 @@ import { type MemberResult, resultOf, withGroupsOf } from "../../members/member-
 import { knownMembers, memberLines, memberRows } from "../../members/member-table.ts";
 import { unusedNodeFiles } from "../../members/packaged-node.ts";
 import { refusePlainMove } from "../../members/reachability.ts";
-import { confirmHalfDone, warnOfUnknownName } from "../../members/replacement.ts";
+import { checkFormerMember, confirmHalfDone } from "../../members/replacement.ts";
 import { refuseRemovalDuringStop } from "../../members/stop-reservation.ts";
 import { CA_OPTION, HOST_OPTION } from "../../secrets/certificate-options.ts";
 import { endingCommands, removalAdvice } from "../../secrets/secrets-on-nodes.ts";
@@ -352,7 +352,7 @@ async function replace(run: Run): Promise<Result | ExitCode> {
       if (args.has("address")) {
         refuseOtherAddress(memberOfView(view, fresh), await addressOf(run, args.text("address")));
       }
-      if (!isHere(old)) await warnOfUnknownName(run, client.operator, view, old);
+      if (!isHere(old)) await checkFormerMember(run, client.operator, view, { old, fresh });
       await confirmHalfDone(run, view, { old, fresh });
       const { address, role } = memberOfView(view, fresh);
       if (args.flag("if-missing") && role === "joining")
