@@ -4,8 +4,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 export const TESTS = new URL("../../build/test/", import.meta.url);
 /** A file's place or name says when it runs (test/README.md). */
 const isNightly = (path) => path.endsWith(".nightly.test.js");
-const isLong = (path) =>
-  /^(?:compat|e2e|runbook)\//.test(path) || path.endsWith(".long.test.js") || isNightly(path);
+const isLong = (path) => /^(?:compat|e2e)\//.test(path) || path.endsWith(".long.test.js") || isNightly(path);
 const isTidy = (path) => path.startsWith("tidy/") && !isLong(path);
 
 const readJson = (url, fallback) => (existsSync(url) ? JSON.parse(readFileSync(url, "utf8")) : fallback);

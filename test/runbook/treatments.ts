@@ -162,7 +162,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvadm failover --force --to n2": { kind: "runs", statuses: [0, 1], shows: /n2 leads|is the leader/ },
   // These commands only call code that the named files test.
   "kvadm dev up": { kind: "seen", by: "test/tools/dev/cluster.test.ts", as: "DevCluster.up" },
-  "kvadm dev chaos": { kind: "seen", by: "test/e2e/chaos.test.ts", as: '"dev", "chaos"' },
+  "kvadm dev chaos": { kind: "seen", by: "test/e2e/chaos.nightly.test.ts", as: '"dev", "chaos"' },
   "kvadm dev kill n1": { kind: "seen", by: "test/tools/dev/cluster.test.ts", as: ".kill(" },
   "kvadm ok-to-stop n2 --wait 5m --reserve 15m && ...": {
     kind: "acted",

@@ -95,7 +95,7 @@ const RULES: readonly Omit<Mutant, "invariants">[] = [
   {
     name: "crowd-is-not-told",
     breaks: "a node does not tell its clients that their requests have to wait",
-    detectors: [testFile("lab/overload/crowd.long")],
+    detectors: [testFile("lab/overload/crowd.nightly")],
     apply: () => override(WaitNotices.prototype, "onWait", () => () => {}),
   },
 ];

@@ -1,3 +1,4 @@
+import { getOrSet } from "../../../src/lab/maps.ts";
 import { drawShardPlan } from "../../../src/lab/shards/plan.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { drawPlan, FULL_RUN, type SwarmPlan } from "../../../src/lab/world/swarm-plan.ts";
@@ -18,6 +19,9 @@ export interface KeptSeed {
 const FIRST_SEED = 7;
 const LAST_SEED = 100_000;
 const RUNS_MAX = 200;
+
+/** Several cases may keep the same seed. */
+const RESULTS = new Map<string, ReturnType<(typeof RUNS)[keyof typeof RUNS]>>();
 
 /** Larger clusters take several times as long. */
 const MEMBERS_MAX = 3;
@@ -107,7 +111,7 @@ function* candidatesFor(kept: KeptSeed): Generator<number> {
 export async function reachCase(kept: KeptSeed, log: (line: string) => void) {
   let runs = 0;
   for (const seed of candidatesFor(kept)) {
-    const result = await RUNS[kept.run](seed);
+    const result = await getOrSet(RESULTS, `${kept.run} ${seed}`, () => RUNS[kept.run](seed));
     const missed = kept.reaches.filter((name) => !result.counts.has(name));
     if (result.failure !== undefined || missed.length === 0) return { ...result, seed };
     log(`seed ${seed} does not reach ${missed.join(" or ")}`);
