@@ -29,7 +29,7 @@ const secondsOfFile = (file) => savedSeconds[file] ?? (isLong(file) ? 20 : 0.5);
 const secondsOf = (files) => files.reduce((sum, file) => sum + secondsOfFile(file), 0);
 
 /** `npm test` runs the files that take less than this, and the main path on a real cluster. */
-const QUICK_SECONDS = 5;
+const QUICK_SECONDS = 4;
 const MAIN_PATH = "e2e/main-path.test.js";
 const isQuick = (file) => file === MAIN_PATH || (!isLong(file) && secondsOfFile(file) < QUICK_SECONDS);
 
