@@ -27,6 +27,7 @@ import type { AnswerObserver } from "../node-recorder.ts";
 import type { Origin } from "../replies.ts";
 import type { OperatorRequest } from "../requests/operator/operator-requests.ts";
 import { type EncodedCommand, encodedCommand } from "../requests/writes/encoded-command.ts";
+import { NOT_READY } from "../requests/writes/writes.ts";
 import { demotedBy, LastAdmin } from "./last-admin.ts";
 import { isGatewayLink, OUTDATED } from "./link-rights.ts";
 
@@ -229,6 +230,8 @@ export class Authorizer {
   #lastAdminRefusal({ state, time }: Group, { operation, identity }: Command): Failure | undefined {
     const id = demotedBy(operation);
     if (id === undefined || this.#context.keyring === undefined) return undefined;
+    // The former leader may have proposed the revocation of another admin.
+    if (!time.isLeading) return NOT_READY;
     return this.#lastAdmin.refusalOf(
       { id, untilMs: identity.deadlineMs },
       state.machine.principals,

@@ -93,6 +93,24 @@ t.test("a new leader drops the writes that it has queued before it learned of a 
   });
 });
 
+t.test("a new leader keeps the last admin, although it has not applied the other's revocation", async (t) => {
+  const { cluster, admin, leader, node, third, lost, play } = await startCluster();
+  await play(async () => {
+    lost.add(MESSAGE_TYPE.accepted);
+    await failureOf(admin.revokePrincipal("former", { timeoutMs: 200 }));
+    leader.kill();
+    let successor: typeof node | undefined;
+    while (successor === undefined) {
+      await cluster.host.sleep(10);
+      successor = [node, third].find(({ groups }) => groups[0]?.isLeading);
+    }
+    const revocation = outcomeOf(cluster.client(FIRST_ADMIN, [successor]).revokePrincipal(FIRST_ADMIN));
+    await cluster.host.sleep(100);
+    lost.clear();
+    t.match(await revocation, /is the last admin/);
+  });
+});
+
 t.test("a write that a new leader has queued succeeds if its client repeats it on a new link", async (t) => {
   const { cluster, leader, node, third, lost, play } = await startCluster();
   await play(async () => {

@@ -31,7 +31,11 @@ import { type Admitted, type Proposals, type ProposedBatch, totalExtraBytes } fr
 import { RewrittenValues } from "./rewritten-values.ts";
 import { notUpgraded, raisedVersion, unfinishableReason, usableVersion } from "./upgrade.ts";
 
-const NOT_READY = failure("no_leader", "not_applied", "the new leader is still applying its log; try again");
+export const NOT_READY = failure(
+  "no_leader",
+  "not_applied",
+  "the new leader is still applying its log; try again",
+);
 
 /**
  * The commands that this node has admitted as the leader of a group, until they are proposed. Everything that arrives during
