@@ -1,7 +1,8 @@
 import { join } from "node:path";
 import type { Job } from "../../../core/base/job.ts";
 import { localError } from "../../../core/base/program-error.ts";
-import { changedKeysMax } from "../../../core/kv/command.ts";
+import { changedKeysMax, type Operation } from "../../../core/kv/command.ts";
+import { isBackupPrincipal } from "../../../core/kv/watched-backups.ts";
 import { decodeBatch } from "../../../core/wire/commands/command-codec.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import { readLogOffline } from "../../../node/storage/offline/offline-log.ts";
@@ -11,24 +12,40 @@ import { writeBestPath } from "../../backup/recovery/best-path.ts";
 import { planRecovery } from "../../backup/recovery/recovery-plan.ts";
 import { openStoppedNodes } from "../../backup/recovery/stopped-nodes.ts";
 
-/** Whether the log of a stopped node has changed a key since this status. A log that cannot be replayed may have. */
+/** Whether the log of a stopped node has changed a key, user or role since this status. A log that cannot be replayed may have. */
 export async function hasWritesSince(
   directory: string,
   { applied, revision }: Pick<NodeStatus, "applied" | "revision">,
   job: Job,
 ): Promise<boolean> {
-  if (!(await hasWriteRequests(directory, applied))) return false;
+  if (await hasRequest(directory, applied, changesAccess)) return true;
+  if (!(await hasRequest(directory, applied, (one) => changedKeysMax(one) > 0))) return false;
   // A standby that tries to become leader sends transactions that fail, and only their execution shows that.
   return (await replayedRevision(directory, job).catch(() => undefined)) !== revision;
 }
 
-async function hasWriteRequests(directory: string, from: number): Promise<boolean> {
+/** The nodes manage the principals of their backups, which etcd does not need. */
+function changesAccess(operation: Operation): boolean {
+  switch (operation.kind) {
+    case "principal-create":
+    case "principal-rotate":
+    case "principal-revoke":
+      return !isBackupPrincipal(operation.id);
+    default:
+      return operation.kind === "change-access";
+  }
+}
+
+async function hasRequest(
+  directory: string,
+  from: number,
+  matches: (operation: Operation) => boolean,
+): Promise<boolean> {
   const log = await readLogOffline(directory, new SystemCrypto()).catch(() => undefined);
   try {
     for (const { slot, value } of log?.entries() ?? []) {
       const batch = slot >= from && value.kind === "batch" ? decodeBatch(value.bytes) : "";
-      if (typeof batch !== "string" && batch.commands.some((one) => changedKeysMax(one.operation) > 0))
-        return true;
+      if (typeof batch !== "string" && batch.commands.some((one) => matches(one.operation))) return true;
     }
     return false;
   } finally {

@@ -182,6 +182,7 @@ export class Machine {
     const { services } = this;
     await services.stopBackup();
     await services.stopNode();
+    services.unfollow();
     await this.write(services.backupKey, null);
     const data = this.dataDirectory();
     const kept = await setAside(data, `${data}.${timeStamp()}`);

@@ -47,6 +47,8 @@ export interface Services {
   demandUsable(): Promise<void>;
   /** Keeps the copies in sync with their originals while the node runs. Returns false if unsupported. */
   follow(originals: ReadonlyMap<string, string>): boolean;
+  /** Undoes `follow`. Call after `stopNode`. */
+  unfollow(): void;
   startNode(): Promise<void>;
   /** Why the node exited, if it did and will not be restarted. */
   lastWords(): string | undefined;
@@ -106,6 +108,9 @@ export function packagedServices(): Services {
       writeFileSync(FOLLOW_UNIT, FOLLOW_UNIT_TEXT);
       return true;
     },
+    unfollow() {
+      for (const path of [FOLLOW_UNIT, FOLLOW_SCRIPT]) rmSync(path, { force: true });
+    },
     async startNode() {
       // Otherwise, starting without a data directory would bootstrap a single-node cluster.
       rmSync("/etc/kvd/first-start", { force: true });
@@ -122,10 +127,7 @@ export function packagedServices(): Services {
       await systemctl("disable", "--now", ...BACKUP_UNITS);
       rmSync(BACKUP_VARIABLES, { force: true });
     },
-    async stopNode() {
-      await systemctl("disable", "--now", "kvd.service", ...follower());
-      for (const path of [FOLLOW_UNIT, FOLLOW_SCRIPT]) rmSync(path, { force: true });
-    },
+    stopNode: () => systemctl("disable", "--now", "kvd.service", ...follower()),
   };
 }
 
@@ -166,6 +168,7 @@ export function directoryServices(given: string, owner?: string): Services {
     logAdvice: `see ${at("kvd.log")}`,
     demandUsable: async () => undefined,
     follow: () => false,
+    unfollow: () => undefined,
     startNode,
     lastWords() {
       const started = processOf("kvd");

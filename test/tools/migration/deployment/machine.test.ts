@@ -7,6 +7,7 @@ import { tlsSetupOf } from "../../../../src/tools/migration/deployment/tls-setup
 import { canMount, PRIVATE_MOUNTS } from "../../../framework/processes/private-mounts.ts";
 
 const MACHINE = new URL("../../../../src/tools/migration/deployment/machine.js", import.meta.url);
+const SERVICES = new URL("../../../../src/tools/migration/deployment/services.js", import.meta.url);
 const skip = !canMount && "needs mount namespaces";
 
 t.test("the files of a mount point are set aside within it", { skip }, async (t) => {
@@ -16,6 +17,28 @@ t.test("the files of a mount point are set aside within it", { skip }, async (t)
   const printed = execFileSync("unshare", words, { cwd: t.testdir({ disk: {} }), encoding: "utf8" });
   t.match(printed, /^(disk\/before-\w+)\n\1\/keys\n$/);
 });
+
+t.test(
+  "a packaged node that is stopped and started again still follows etcd's certificates",
+  { skip },
+  async (t) => {
+    const cwd = t.testdir({ systemctl: '#!/bin/sh\necho "$*" >>calls\n' });
+    const program = `
+    const services = (await import("${SERVICES}")).packagedServices();
+    services.follow(new Map([["copy", "original"]]));
+    await services.stopNode();
+    await services.startNode();
+    await services.stopNode();
+    services.unfollow();`;
+    const script = `mount -t tmpfs tmpfs /etc && mkdir /etc/kvd && chmod +x systemctl &&
+    PATH=$PWD "$0" --input-type=module -e "$1" && sed -n 2p calls && find /etc -type f`;
+    const words = [...PRIVATE_MOUNTS, "sh", "-c", script, process.execPath, program];
+    t.equal(
+      execFileSync("unshare", words, { cwd, encoding: "utf8", stdio: "pipe" }),
+      "enable --now kvd.service kvd-follow.service\n",
+    );
+  },
+);
 
 t.test("a journal that cannot be read does not pass for a migration that has not begun", async (t) => {
   const machine = new Machine(directoryServices(t.testdir({ "move.json": '{"stage":"later"}' })));

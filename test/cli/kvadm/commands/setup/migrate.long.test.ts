@@ -1,6 +1,15 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { copyFileSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  copyFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
@@ -24,6 +33,23 @@ const UNANSWERED =
 const skip = !(isInstalled("etcd") && isInstalled("etcdctl")) && "needs etcd and etcdctl";
 const WAIT_MS = 180_000;
 const MEMBERS = [0, 1, 2];
+
+/** A single node would listen on the default HTTP port, which another test may be using. */
+function withoutHttp(home: string): void {
+  mkdirSync(home);
+  writeFileSync(join(home, "kvd.yaml"), "http:\n  listen: off\n");
+}
+
+/** A migration in which `lateRequest` runs just before the node stops. */
+async function migrationWith(lateRequest: () => Promise<unknown>, plan: string, home: string) {
+  const services = directoryServices(home);
+  return {
+    plan: await readPlan(plan),
+    machine: new Machine({ ...services, stopNode: () => lateRequest().then(services.stopNode) }),
+    job: { signal: new AbortController().signal, onProgress() {}, onNote() {} },
+    waitMsMax: WAIT_MS,
+  } as unknown as Migration;
+}
 
 t.test("three members with passwords migrate to kvd and back", { skip, timeout: 900_000 }, async (t) => {
   const dir = mkdtempSync(join(tmpdir(), "kvd-move-"));
@@ -172,6 +198,7 @@ t.test("an abort detects a new user in an unencrypted cluster", { skip, timeout:
   });
   const kvadm = (...words: string[]) => runProgram("kvadm", ["move", ...words], { timeoutMs: WAIT_MS });
   writeFileSync(flags, etcd.commands[0]?.join(" ") ?? "");
+  withoutHttp(home);
   t.match(await kvadm("plan", flags, `--port=${await freePorts(1)}`, `--out=${plan}`), { status: 0 });
   await etcd.kill(0, "SIGTERM");
   t.match(await kvadm("run", plan, `--dir=${home}`), { status: 0 });
@@ -180,6 +207,12 @@ t.test("an abort detects a new user in an unencrypted cluster", { skip, timeout:
   await client.call("Auth.UserAdd", { name: "app", password: "secret" });
   t.match(await kvadm("abort", plan, `--dir=${home}`), { status: 8, stderr: /users or roles have changed/ });
   await client.call("Auth.UserDelete", { name: "app" });
+  const addUser = () => client.call("Auth.UserAdd", { name: "late", password: "secret" });
+  await t.rejects(abortMigration(await migrationWith(addUser, plan, home), false), {
+    code: "would_lose_writes",
+  });
+  const deleteUser = () => client.call("Auth.UserDelete", { name: "late" }).catch(() => undefined);
+  await until("kvd serves again, and has the user", deleteUser, WAIT_MS);
   // A request that has changed nothing is no obstacle.
   await client.call("KV.DeleteRange", { key: Buffer.from("missing") });
   t.match(await kvadm("abort", plan, `--dir=${home}`), { status: 0, stdout: /no write is lost/ });
@@ -201,19 +234,13 @@ t.test(
     });
     const kvadm = (...words: string[]) => runProgram("kvadm", ["move", ...words], { timeoutMs: WAIT_MS });
     writeFileSync(flags, etcd.commands[0]?.join(" ") ?? "");
+    withoutHttp(home);
     t.match(await kvadm("plan", flags, `--port=${await freePorts(1)}`, `--out=${plan}`), { status: 0 });
     await etcd.kill(0, "SIGTERM");
     t.match(await kvadm("run", plan, `--dir=${home}`), { status: 0 });
     const key = Buffer.from("late");
-    const stopNode = () =>
-      client.call("KV.Put", { key, value: new Uint8Array(2 ** 20) }).then(services.stopNode);
-    const machine = new Machine({ ...services, stopNode });
-    const migration = {
-      plan: await readPlan(plan),
-      machine,
-      job: { signal: new AbortController().signal, onProgress() {}, onNote() {} },
-      waitMsMax: WAIT_MS,
-    } as unknown as Migration;
+    const put = () => client.call("KV.Put", { key, value: new Uint8Array(2 ** 20) });
+    const migration = await migrationWith(put, plan, home);
     await t.rejects(abortMigration(migration, false), { code: "would_lose_writes" });
     const read = () => client.call("KV.Range", { key, countOnly: true }).catch(() => undefined);
     t.equal((await until("kvd serves again", read, WAIT_MS)).count, 1);
@@ -225,7 +252,7 @@ t.test(
     await services.stopBackup().then(services.stopNode);
     const status = { applied: slot(1), revision: header?.revision ?? 0 };
     t.notOk(
-      await hasWritesSince(machine.dataDirectory(), status, migration.job),
+      await hasWritesSince(migration.machine.dataDirectory(), status, migration.job),
       "a request that has changed nothing is no write",
     );
   },
