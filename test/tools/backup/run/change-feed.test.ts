@@ -1,6 +1,6 @@
 import t from "tap";
 import { formatCursor } from "../../../../src/client/watches/watch-cursor.ts";
-import { copyChanges } from "../../../../src/tools/backup/run/change-feed.ts";
+import { copyChanges, passTime } from "../../../../src/tools/backup/run/change-feed.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 import { QUIET_JOB as job } from "../../../framework/storage/trial-disk.ts";
 
@@ -32,4 +32,22 @@ t.test("a cycle ends soon after its last group has skipped the target revision",
   const client = Object.assign(virtualCluster(1).client, { watch: () => watch });
   const feed = { client, job, write: async () => undefined, corrected: (ms: number) => ms };
   t.same(await copyChanges(cursorAt(1, 1), cursorAt(10, 10), feed), { to: cursorAt(10, 11), count: 2 });
+});
+
+t.test("the root group passes a backup cycle's time even if a shard has moved since", async (t) => {
+  const { cluster, client, ended, leader } = virtualCluster(3);
+  const spread = (groups: number) =>
+    ended(client.shards.spread("s/", groups).then(() => client.shards.settled()));
+  await ended(client.put("key", "value"));
+  const root = leader();
+  for (const { host } of cluster.members)
+    host.jumpWallClock(root.host.wallMs() - host.wallMs() + (host === root.host ? 0 : 1000));
+  await cluster.runFor(15_000);
+  await spread(3);
+  await cluster.runFor(5_000);
+  // A cycle ends at the latest timestamp of any group, which is ahead of the root group's clock.
+  const untilMs = Math.floor(root.host.wallMs()) + 1000;
+  await spread(1);
+  t.notOk(await ended(passTime(client, untilMs, job.signal)), "the shard's history begins later");
+  t.ok(root.groups[0]?.state.machine.hasPassed(untilMs));
 });
