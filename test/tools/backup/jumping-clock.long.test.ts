@@ -17,7 +17,7 @@ import { BackupDirectory } from "../../../src/tools/backup/format/backup-directo
 import { contentsOf } from "../../../src/tools/backup/restore/contents.ts";
 import { ReplayedState } from "../../../src/tools/backup/restore/replayed-state.ts";
 import { planRestore } from "../../../src/tools/backup/restore/restore-plan.ts";
-import { Verification } from "../../../src/tools/backup/restore/verification.ts";
+import { verifyDirectory } from "../../../src/tools/backup/restore/verification.ts";
 import { BackupWriter } from "../../../src/tools/backup/run/backup-writer.ts";
 import { Cycles } from "../../../src/tools/backup/run/cycles.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
@@ -130,9 +130,11 @@ class ClockTrial {
   }
 
   async damages(): Promise<readonly string[]> {
-    const verify = (scratch: string) =>
-      new Verification({ directory: this.directory(), identities: [], job: this.#job, scratch }, true).run();
-    return (await withScratch(undefined, verify)).damages.map(({ message }) => message);
+    const { damages } = await verifyDirectory(
+      { directory: this.directory(), identities: [], job: this.#job },
+      true,
+    );
+    return damages.map(({ message }) => message);
   }
 
   directory(): BackupDirectory {

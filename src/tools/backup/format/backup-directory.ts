@@ -71,6 +71,14 @@ export class BackupDirectory {
     return new BackupDirectory(this.path, this.#disk, series === undefined ? [] : [series]);
   }
 
+  /** The current listing, if a running backup has pruned files of this one. A remote is listed only once. */
+  afterPruning(): BackupDirectory | undefined {
+    if (this.isRemote) return undefined;
+    const current = BackupDirectory.existing(this.path, this.#disk);
+    const counts = new Map(current.generations.map(({ name, count }) => [name, count]));
+    return this.generations.some(({ name, count }) => (counts.get(name) ?? 0) < count) ? current : undefined;
+  }
+
   /** Throws BackupDamage. */
   record(generation: string, index: number): BackupRecord {
     const path = join(this.path, generation, recordName(index));

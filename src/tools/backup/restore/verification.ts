@@ -6,15 +6,17 @@ import { initDataDirectory } from "../../../node/storage/data-directory.ts";
 import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
 import type { InitialIdentity } from "../../../node/storage/format/identity-record.ts";
 import { restoredState } from "../../../node/storage/state/initial-state.ts";
+import { withScratch } from "../../../system/files/scratch.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
-import { BackupDamage } from "../format/backup-directory.ts";
+import { BackupDamage, type BackupDirectory } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
 import { continues } from "../format/backup-record.ts";
+import type { Reading } from "../format/file-content.ts";
 import { newestOf } from "../format/histories.ts";
 import type { Generation } from "../format/series.ts";
 import { ReplayedState, type Replaying } from "./replayed-state.ts";
 
-export interface Verdict {
+interface Verdict {
   readonly damages: readonly BackupDamage[];
   /** For damage that interrupts a series of changes: the time up to which the files before it reach. */
   readonly reachedMs: ReadonlyMap<BackupDamage, number>;
@@ -24,6 +26,22 @@ export interface Verdict {
   readonly comparisons: number;
   /** The key count at the latest restore point, if that was restored to a data directory. */
   readonly restoredKeys: number | undefined;
+}
+
+/** Verifies a backup, and returns the listing that the verdict is about. Files that are pruned meanwhile are not damage. */
+export async function verifyDirectory(
+  reading: Reading,
+  restores: boolean,
+): Promise<Verdict & Pick<Reading, "directory">> {
+  const verify = async (directory: BackupDirectory) => ({
+    ...(await withScratch(undefined, (scratch) =>
+      new Verification({ ...reading, directory, scratch }, restores).run(),
+    )),
+    directory,
+  });
+  const verdict = await verify(reading.directory);
+  const current = verdict.damages.length > 0 && reading.directory.afterPruning();
+  return current ? verify(current) : verdict;
 }
 
 /** A state, with the records from which it was built. */
@@ -36,7 +54,7 @@ interface Built {
  * Reads every file of a backup in order. With `restores` it also replays them: where the changes of one generation lead to
  * the full backup of the next, both must give the same keys.
  */
-export class Verification {
+class Verification {
   readonly #replaying: Replaying;
   readonly #restores: boolean;
   readonly #damages: BackupDamage[] = [];

@@ -1,6 +1,5 @@
 import type { Job } from "../../../../core/base/job.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
-import { withScratch } from "../../../../system/files/scratch.ts";
 import { refuseExisting, WholeFile } from "../../../../system/files/whole-file.ts";
 import { showDuration } from "../../../../system/text/duration.ts";
 import { printable } from "../../../../system/text/key-text.ts";
@@ -19,7 +18,7 @@ import {
   unreadableRivals,
 } from "../../../../tools/backup/restore/history-choice.ts";
 import { restorePointMsOf } from "../../../../tools/backup/restore/restore-plan.ts";
-import { Verification } from "../../../../tools/backup/restore/verification.ts";
+import { verifyDirectory } from "../../../../tools/backup/restore/verification.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
@@ -155,13 +154,14 @@ function list(run: Run, directory: BackupDirectory): Result {
   };
 }
 
-async function verify(run: Run, directory: BackupDirectory, job: Job): Promise<Result> {
+async function verify(run: Run, listed: BackupDirectory, job: Job): Promise<Result> {
   const identities = await identitiesOf(run);
-  const histories = historiesOf(directory);
+  const histories = historiesOf(listed);
   // Another cluster's generations may need another key, and that error would hide the list of choices.
   const restores = !run.args.flag("hashes-only") && !histories.isAmbiguous;
-  const { damages, reachedMs, files, comparisons, restoredKeys } = await withScratch(undefined, (scratch) =>
-    new Verification({ directory, identities, scratch, job }, restores).run(),
+  const { damages, reachedMs, files, comparisons, restoredKeys, directory } = await verifyDirectory(
+    { directory: listed, identities, job },
+    restores,
   );
   const spans = damages.length > 0 ? [] : contentsOf(directory).spans;
   const restored =
