@@ -240,10 +240,12 @@ export class Requests {
   }
 
   async #readHistory(client: Client, key: string): Promise<void> {
-    const { reference } = this.#options;
-    const since = reference.moment;
+    const { reference, random } = this.#options;
+    // Each page of a stale history can come from another replica.
+    const consistency = random.pick(["linearizable", "stale"] as const);
+    const since = consistency === "stale" ? 0 : reference.moment;
     let newer: number | undefined;
-    for await (const change of client.history(key)) {
+    for await (const change of client.history(key, { consistency })) {
       const record = change.kind === "put" ? change.record : undefined;
       const versions = reference.versionsOf(key);
       const index = versions.findIndex((version) => inEffect(version).revision === change.revision);
