@@ -231,7 +231,11 @@ t.test("the verbs of a sharded, encrypted cluster", async (t) => {
       const { stdout } = await kvadm("doctor");
       for (const way of ["shard cancel", `group recover ${pair}`, `group abandon ${lone}`])
         t.match(stdout, way);
+      const { epoch } = (await admin.shards.view()).map;
+      const merge = kvadm("shard merge users/ --timeout 2m");
+      await until("the merge is queued", async () => (await admin.shards.view()).map.epoch > epoch);
       t.match(await json("shard cancel --yes"), { done: true, may_be_lost: { length: 0 }, removed: [empty] });
+      t.match(await merge, { status: 8, stderr: /another command canceled/ });
       t.match(await kvadm(`group recover ${lone} --yes`), { status: 8, stderr: /nothing can be recovered/ });
       t.match(await kvadm(`group abandon ${lone}`), {
         status: 2,

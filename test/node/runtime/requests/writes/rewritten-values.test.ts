@@ -19,6 +19,10 @@ t.test("a request needs space for the values that it rewrites, however small it 
   };
   t.match(await rewriting("large"), { code: "no_space", outcome: "not_applied" });
   t.equal(await rewriting("small"), undefined);
+  const keeping = {
+    txn: { if: [{ key: "large", exists: false }], do: [{ put: "large", keepValue: true }] },
+  } as const;
+  t.match(await ended(failureOf(client.txn({ do: Array(100).fill(keeping) }))), { code: "no_space" });
   t.match(await rewriting("k".repeat(5000)), { code: "too_large" });
 });
 
