@@ -1,18 +1,15 @@
 import { readFileSync } from "node:fs";
 import t from "tap";
-import { nameLines, outputLines } from "./script-surface.ts";
+import { nameLines, outputLines, responseLines } from "./script-surface.ts";
 
 /** Recorded with 0.11.0. Lines are never removed. */
 const RELEASED = readFileSync("test/compat/script-surface-0.11.0.txt", "utf8").trimEnd().split("\n");
 
-t.test(
-  "released settings, metrics, chart values, exit codes, columns and JSON fields still exist",
-  async (t) => {
-    const current = new Set([...nameLines(), ...(await outputLines(t))]);
-    t.ok(RELEASED.length > 500);
-    t.strictSame(
-      RELEASED.filter((line) => !current.has(line)),
-      [],
-    );
-  },
-);
+t.test("released names, exit codes, columns, JSON fields and HTTP responses still exist", async (t) => {
+  const current = new Set([...nameLines(), ...(await outputLines(t)), ...(await responseLines(t))]);
+  t.ok(RELEASED.length > 500);
+  t.strictSame(
+    RELEASED.filter((line) => !current.has(line)),
+    [],
+  );
+});

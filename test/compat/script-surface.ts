@@ -1,7 +1,7 @@
 // What scripts, dashboards and deployments rely on besides commands and routes, as lines that can be compared across releases.
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { VERSION } from "../../src/core/base/version.ts";
@@ -29,6 +29,11 @@ const COMMANDS = [
   "kvcli del app/absent",
   "kvcli get app/absent",
   "kvcli cas app/a --from other --to new",
+  "kvcli set app/a",
+  "kvcli incr app/s",
+  "kvcli get app/a --endpoints 127.0.0.1:1 --timeout 200ms",
+  "kvadm key revoke admin",
+  "kvadm backup verify DIR",
   "kvadm status",
   "kvadm leader",
   "kvadm health",
@@ -43,6 +48,33 @@ const COMMANDS = [
   "kvadm backup ls DIR/backup",
   "kvadm snapshot save DIR/FORM.snap",
   "kvadm compact",
+];
+
+/** A method, a path and an optional body. They run in order. */
+const REQUESTS = [
+  "POST /kv/set?key=app/a&value=1",
+  "GET /kv/get?key=app/a",
+  "GET /kv/get?key=absent",
+  "GET /kv/keys?prefix=app/",
+  'POST /kv/set-multi {"app/b":"2"}',
+  "POST /kv/rmw?key=app/n&op=incr",
+  "POST /kv/delete?key=app/b",
+  "PUT /v1/kv/app/c 3",
+  "GET /v1/kv/app/c",
+  "GET /v1/kv/absent",
+  "GET /v1/kv?prefix=app/",
+  "GET /v1/kv?limit=many",
+  "GET /v1/watch?prefix=app/&from=1",
+  "GET /v1/diff?prefix=app/&from=1",
+  'POST /v1/batch {"operations":[{"op":"put","key":"a","value":"1"},{"op":"delete","key":"b"}]}',
+  'POST /v1/txn {"compare":[{"key":"a","revision":1}],"then":[],"else":[{"op":"get","key":"a"}]}',
+  'POST /v1/leases {"id":7,"ttl":"1h"}',
+  "GET /v1/leases/7",
+  'POST /v1/locks/job {"lease":7}',
+  "GET /v1/locks/job",
+  "DELETE /v1/leases/7",
+  "DELETE /v1/kv/app/c",
+  "GET /v1/kv/app/a/history",
 ];
 
 const textOf = (path: string) => readFileSync(join(REPOSITORY, path), "utf8");
@@ -61,8 +93,13 @@ function headingsOf(text: string): readonly string[] {
   return (/^[A-Z_]+\s/.test(line) ? words : words.slice(0, 1)).map((word, at) => `${at + 1} ${word}`);
 }
 
-/** The names in the reference, and the chart's values. */
+/** The names in the manual, and the chart's values. */
 export function nameLines(): readonly string[] {
+  const manual = ["guides", "reference"]
+    .flatMap((part) => readdirSync(join(REPOSITORY, "docs", part)).map((page) => `docs/${part}/${page}`))
+    .filter((page) => page.endsWith(".md"))
+    .map(textOf)
+    .join("\n");
   const namesIn = (page: string, pattern: RegExp) =>
     [...textOf(`docs/reference/${page}.md`).matchAll(pattern)].map(([name]) => `${page} ${name}`);
   return [
@@ -71,6 +108,8 @@ export function nameLines(): readonly string[] {
     ...namesIn("alerts", /(?<=^## )Kvd\w+/gm),
     ...namesIn("alarms", /(?<=^\|[^|]*`)\w+(?=`)/gm),
     ...namesIn("errors", /(?<=^\| `)\w+/gm),
+    ...namesIn("library", /(?<=^#### ).*/gm),
+    ...[...manual.matchAll(/\bKVD_(?!SERVER_)\w+/g)].map(([name]) => `variable ${name}`),
     ...fieldsOf(parse(textOf("conf/helm/values.yaml"))).map((field) => `chart ${field}`),
   ];
 }
@@ -95,6 +134,30 @@ export async function outputLines(scope: Scope): Promise<readonly string[]> {
       ...documents.flatMap((document) => fieldsOf(JSON.parse(document))).map((field) => `json ${field}`),
     ];
     lines.push(...facts.map((fact) => `${command}: ${fact}`));
+  }
+  return lines;
+}
+
+/** The status code, kvd's headers and the JSON fields of each HTTP response. */
+export async function responseLines(scope: Scope): Promise<readonly string[]> {
+  const [url] = (await startCluster(scope, { nodes: 1, hasHttp: true })).urls();
+  const lines: string[] = [];
+  for (const request of REQUESTS) {
+    const [method = "", path, body = null] = request.split(" ");
+    const headers = {
+      accept: "application/json",
+      ...(body?.startsWith("{") && { "content-type": "application/json" }),
+    };
+    const response = await fetch(`${url}${path}`, { method, body, headers });
+    const isJson = response.headers.get("content-type")?.includes("json");
+    const facts = [
+      `status ${response.status}`,
+      ...[...response.headers.keys()]
+        .filter((name) => /^(kvd-|etag)/.test(name))
+        .map((name) => `header ${name}`),
+      ...(isJson ? fieldsOf(await response.json()).map((field) => `json ${field}`) : []),
+    ];
+    lines.push(...facts.map((fact) => `${method} ${path}: ${fact}`));
   }
   return lines;
 }

@@ -1,4 +1,5 @@
 import { strict as assert } from "node:assert";
+import { randomUUID } from "node:crypto";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { openClient } from "../../../src/client/open.ts";
@@ -92,9 +93,17 @@ export class TwoReleases {
     }
   }
 
-  /** The old release compares the replicas of every group. */
+  /** The old release compares the replicas of every group, and each release's kvcli reads what the other's writes. */
   async check(): Promise<void> {
     await this.#kvadm("old", "check");
+    for (const [writer, reader] of [
+      ["old", "new"],
+      ["new", "old"],
+    ] as const) {
+      const value = randomUUID();
+      await this.#run("kvcli", writer, ["set", "kvcli", value]);
+      assert.equal((await this.#run("kvcli", reader, ["get", "kvcli"])).trimEnd(), value);
+    }
   }
 
   async finish(): Promise<void> {
@@ -128,7 +137,11 @@ export class TwoReleases {
     );
   }
 
-  async #kvadm(release: Release, ...args: string[]): Promise<string> {
+  #kvadm(release: Release, ...args: string[]): Promise<string> {
+    return this.#run("kvadm", release, args);
+  }
+
+  async #run(program: "kvadm" | "kvcli", release: Release, args: string[]): Promise<string> {
     const { cluster } = this;
     const environment = {
       KVD_ENDPOINTS: cluster.endpoints().join(),
@@ -136,7 +149,7 @@ export class TwoReleases {
       KVD_TIMEOUT: "60s",
     };
     const checkout = this.#checkouts[release];
-    const { status, stdout, stderr } = await runProgram("kvadm", args, {
+    const { status, stdout, stderr } = await runProgram(program, args, {
       checkout,
       environment,
       timeoutMs: PROGRAM_MS_MAX,
@@ -144,7 +157,7 @@ export class TwoReleases {
     assert.equal(
       status,
       0,
-      `the ${release} kvadm ${args.join(" ")} ended with ${status}: ${stdout}${stderr}`,
+      `the ${release} ${program} ${args.join(" ")} ended with ${status}: ${stdout}${stderr}`,
     );
     return stdout;
   }
