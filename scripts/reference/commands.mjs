@@ -8,6 +8,9 @@ import { ERROR_CODES, isRetryable } from "../../build/src/core/base/errors.js";
 import { DEFAULT_DEV_DIR } from "../../build/src/tools/dev/cluster.js";
 import { code, fenced, linkTo, prose, table } from "./markdown.mjs";
 
+/** An option that this many commands share is described only once. */
+const SHARING_COMMANDS_MIN = 10;
+
 export function commandPages() {
   return Object.fromEntries(
     [KVCLI, KVADM, KVD, KVLAB].map((program) => [program.name, programPage(program)]),
@@ -15,6 +18,7 @@ export function commandPages() {
 }
 
 function programPage({ name, commands, options, bareOptions, examples }) {
+  const shared = sharedRows(commands);
   return [
     `# ${name}`,
     `This page lists the commands and options of ${code(name)}.`,
@@ -22,27 +26,48 @@ function programPage({ name, commands, options, bareOptions, examples }) {
     commandTable(name, commands),
     "See also the [exit codes](errors.md#exit-codes).",
     "## Global options",
-    optionTable({ options }),
+    optionTable(optionRows({ options })),
     bareOptions && [
       "These options apply only when no command is given:",
-      optionTable({ options: bareOptions }),
+      optionTable(optionRows({ options: bareOptions })),
     ],
-    commands.map((command) => commandSection([name], command)),
+    shared.size > 0 && [
+      "## Shared options",
+      "Each command lists those that it accepts.",
+      optionTable([...shared.values()]),
+    ],
+    commands.map((command) => commandSection([name], command, shared)),
   ];
 }
 
-function commandSection(parents, command) {
+/** The rows of the options that many commands share, by their text. */
+function sharedRows(commands) {
+  const rowsOf = (command) => [
+    ...optionRows({ options: command.options }),
+    ...(command.commands ?? []).flatMap(rowsOf),
+  ];
+  const rows = commands.flatMap(rowsOf);
+  const isShared = (row) => rows.filter((other) => `${other}` === `${row}`).length >= SHARING_COMMANDS_MIN;
+  return new Map(rows.filter(isShared).map((row) => [`${row}`, row]));
+}
+
+function commandSection(parents, command, shared) {
   const { usage, describe, aliases, examples, commands = [], run } = command;
   const words = [...parents, nameOf(command)];
+  const rows = optionRows(command);
+  const sharedNames = rows
+    .filter((row) => shared.has(`${row}`))
+    .map(([name]) => code(/--[\w-]+/.exec(name)[0]));
   return [
     `${"#".repeat(words.length)} ${words.join(" ")}`,
     prose(`${describe[0].toUpperCase()}${describe.slice(1)}.`),
     run && fenced("text", [...parents, usage].join(" ")),
     aliases && `Aliases: ${aliases.map(code).join(", ")}`,
-    optionTable(command),
+    optionTable(rows.filter((row) => !shared.has(`${row}`))),
+    sharedNames.length > 0 && `[Shared options](#shared-options): ${sharedNames.join(", ")}`,
     exampleBlock(parents[0], examples),
     commandTable(words.join(" "), commands),
-    commands.map((nested) => commandSection(words, nested)),
+    commands.map((nested) => commandSection(words, nested, shared)),
   ];
 }
 
@@ -51,7 +76,11 @@ function commandTable(prefix, commands) {
   return table(["Command", "Description"], rows);
 }
 
-function optionTable({ positionals = {}, options = {} }) {
+function optionTable(rows) {
+  return table(["Argument", "Description"], rows);
+}
+
+function optionRows({ positionals = {}, options = {} }) {
   const flags = Object.entries(options)
     .filter(([, { hidden }]) => !hidden)
     .map(([name, option]) => {
@@ -60,7 +89,7 @@ function optionTable({ positionals = {}, options = {} }) {
         .map((one) => (one.length === 1 ? `-${one}` : `--${one}`));
       return [`${names.join(", ")}${option.type === "boolean" ? "" : " VALUE"}`, option];
     });
-  const rows = [...Object.entries(positionals), ...flags].map(([name, option]) => {
+  return [...Object.entries(positionals), ...flags].map(([name, option]) => {
     const parts = [
       // The help expands this path, which differs between machines.
       prose(option.describe?.replace(DEFAULT_DEV_DIR, "`$TMPDIR/kvd-dev`")),
@@ -70,7 +99,6 @@ function optionTable({ positionals = {}, options = {} }) {
     ];
     return [code(name), parts.filter(Boolean).join("; ")];
   });
-  return table(["Argument", "Description"], rows);
 }
 
 function exampleBlock(name, examples = []) {
