@@ -109,7 +109,7 @@ async function moveBackup(site: Site): Promise<void> {
 async function restore(site: Site): Promise<void> {
   const [prepare = "", onEach = ""] = documented("docs/guides/restore.md", "Restore from a backup");
   for (const name of NAMES) await site.run(name, "systemctl stop kvd-backup.timer kvd-backup kvd");
-  await site.run("n3", `${PURGE}; rm -r /var/backups/kvd; tar -xf kvd-*.tar.gz`);
+  await site.run("n3", `${PURGE}; rm -r /var/backups/kvd; tar -xf kvd-*-linux-*.tar.gz`);
   await site.run("n3", "kvd-*/bin/kvd init --single --data-dir /tmp/unpacked; kvd-*/install");
   await site.run("n1", `cp -a /etc/kvd/admin prod\n${prepare}`);
   await site.run(
