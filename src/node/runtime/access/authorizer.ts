@@ -28,7 +28,7 @@ import type { Origin } from "../replies.ts";
 import type { OperatorRequest } from "../requests/operator/operator-requests.ts";
 import { type EncodedCommand, encodedCommand } from "../requests/writes/encoded-command.ts";
 import { NOT_READY } from "../requests/writes/writes.ts";
-import { demotedBy, LastAdmin } from "./last-admin.ts";
+import { demotedBy, lastAdminRefusal } from "./last-admin.ts";
 import { isGatewayLink, OUTDATED } from "./link-rights.ts";
 
 const CONFIRMATIONS_MAX = 1_024;
@@ -75,7 +75,6 @@ export class Authorizer {
   readonly #context: Pick<NodeContext, "name" | "rights" | "sources" | "keyring">;
   readonly #home: Group;
   readonly #asker: Asker;
-  readonly #lastAdmin = new LastAdmin();
   #confirming = 0;
   /** A reply may arrive during a protocol step, so the request is resumed later, in `run`. */
   readonly #answered: (() => void)[] = [];
@@ -227,16 +226,12 @@ export class Authorizer {
     return known.refusal(link, request) ?? (rights && forbiddenChange(rights, command.operation));
   }
 
-  #lastAdminRefusal({ state, time }: Group, { operation, identity }: Command): Failure | undefined {
+  #lastAdminRefusal({ state, time, context }: Group, { operation }: Command): Failure | undefined {
     const id = demotedBy(operation);
     if (id === undefined || this.#context.keyring === undefined) return undefined;
     // The former leader may have proposed the revocation of another admin.
     if (!time.isLeading) return NOT_READY;
-    return this.#lastAdmin.refusalOf(
-      { id, untilMs: identity.deadlineMs },
-      state.machine.principals,
-      time.timeMs,
-    );
+    return lastAdminRefusal(id, state.machine.principals, context.proposals.pending);
   }
 }
 

@@ -10,6 +10,8 @@ import { failureOf, SlowCluster } from "../../../framework/simulation/slow-clust
 const crypto = new SystemCrypto();
 const SHORT = { timeoutMs: 1_500 };
 const NEW_KEY = { kind: "add-cluster-key", key: new Uint8Array(32) } as const;
+/** A client ID whose commands a test can keep from the followers. */
+const DELAYED = Buffer.alloc(16, 7);
 
 const outcomeOf = async (request: Promise<unknown>) => (await failureOf(request))?.message ?? "done";
 
@@ -18,7 +20,11 @@ async function startCluster() {
   const lost = new Set<unknown>();
   const cluster = new SlowCluster(
     { seed: 1, crypto, settle: settledPromises },
-    { isSwallowed: ([type]) => lost.has(type) },
+    {
+      isSwallowed: (message) =>
+        lost.has(message[0]) ||
+        (lost.has(DELAYED) && message[0] === MESSAGE_TYPE.accept && Buffer.from(message).includes(DELAYED)),
+    },
   );
   const admin = cluster.client(FIRST_ADMIN, cluster.members);
   const former = {
@@ -108,6 +114,26 @@ t.test("a new leader keeps the last admin, although it has not applied the other
     await cluster.host.sleep(100);
     lost.clear();
     t.match(await revocation, /is the last admin/);
+  });
+});
+
+t.test("an admin whose key was rotated during its revocation does not count as staying", async (t) => {
+  const { cluster, leader, lost, play } = await startCluster();
+  await play(async () => {
+    const [admin, other] = [cluster.client(FIRST_ADMIN, [leader]), cluster.client(FIRST_ADMIN, [leader])];
+    for (const client of [admin, other]) await client.get("any");
+    const end = leader.status()?.end;
+    const rotation = admin.rotatePrincipal("former", { verifier: credentialsOf("other", crypto).secret });
+    while (leader.status()?.end === end) await cluster.host.sleep(0.05);
+    const first = outcomeOf(
+      other.revokePrincipal("former", { identity: { client: DELAYED, sequence: 1, repeatableMs: 60_000 } }),
+    );
+    lost.add(DELAYED);
+    await Promise.all([rotation, cluster.host.sleep(60)]);
+    const second = outcomeOf(admin.revokePrincipal(FIRST_ADMIN));
+    await cluster.host.sleep(40);
+    lost.clear();
+    t.match([await first, await second], ["done", /is the last admin/]);
   });
 });
 
