@@ -3,7 +3,6 @@
 // shortens the steps of a new delete, and postpones a later step that does not fit. That delete continues once space is freed or
 // the history is compacted.
 
-import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { KEY_BYTES_MAX, TXN_DELETED_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { GroupContext } from "../group-context.ts";
 import { encodedCommand } from "../requests/writes/encoded-command.ts";
@@ -19,25 +18,40 @@ const KEY_OVERHEAD_BYTES = 320;
 export const SHORTENED_STEP_KEYS_MIN = 100;
 
 /** The size of a command that would need as much space as one step. Half, because a command is stored in the log too. */
-function bytesOfStep(keys: number, keyBytes: number): number {
-  return (keys * KEY_OVERHEAD_BYTES + KEY_COPIES * Math.min(keys * keyBytes, TXN_DELETED_BYTES_MAX)) / 2;
+function bytesOfStep(keys: number, keyBytesTotal: number): number {
+  return (keys * KEY_OVERHEAD_BYTES + KEY_COPIES * Math.min(keyBytesTotal, TXN_DELETED_BYTES_MAX)) / 2;
 }
 
 /** `bytesOfStep` for the next step of the oldest unfinished delete, or 0. Its first key stands for the others. */
 export function deleteStepBytes({ state }: Context): number {
   const [clearing] = state.machine.clearings;
-  return clearing === undefined ? 0 : bytesOfStep(clearing.stepKeys, clearing.start.length);
+  return clearing === undefined
+    ? 0
+    : bytesOfStep(clearing.stepKeys, clearing.stepKeys * clearing.start.length);
 }
 
-/** Shortens the steps of a range delete until the first one fits, because that one cannot be postponed. */
+/**
+ * Shortens the steps of a range delete until the first one fits, because that one cannot be postponed. A small delete stays
+ * whole even below the threshold for postponing, since reads of its range would have to wait.
+ */
 export function withFittingSteps(admitted: Admitted, { state, space, group }: Context): Admitted {
   const { identity, operation, payload } = admitted.command;
   if (operation.kind !== "clear-range") return admitted;
   let { stepKeys } = operation;
-  const fits = (keyBytes: number): boolean => space.fitsDelete(group, bytesOfStep(stepKeys, keyBytes));
-  if (fits(KEY_BYTES_MAX)) return admitted;
-  const [[key] = [EMPTY_BYTES]] = state.reader.heads(operation.start, operation.end);
-  while (stepKeys > 2 * SHORTENED_STEP_KEYS_MIN && !fits(key.length)) stepKeys = Math.ceil(stepKeys / 2);
+  if (space.fitsDelete(group, bytesOfStep(stepKeys, stepKeys * KEY_BYTES_MAX))) return admitted;
+  const lengths: number[] = [];
+  for (const [key] of state.reader.heads(operation.start, operation.end))
+    if (lengths.push(key.length) > stepKeys) break;
+  const firstStepBytes = (): number => {
+    const step = lengths.slice(0, stepKeys);
+    return bytesOfStep(
+      step.length,
+      step.reduce((sum, length) => sum + length, 0),
+    );
+  };
+  if (lengths.length <= stepKeys && space.isSmallDelete(group, firstStepBytes())) return admitted;
+  while (stepKeys > 2 * SHORTENED_STEP_KEYS_MIN && !space.fitsDelete(group, firstStepBytes()))
+    stepKeys = Math.ceil(stepKeys / 2);
   if (stepKeys === operation.stepKeys) return admitted;
   return { ...admitted, ...encodedCommand(identity, { ...operation, stepKeys }), sentPayload: payload };
 }

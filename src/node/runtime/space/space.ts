@@ -169,8 +169,16 @@ export class Space {
 
   /** Whether a delete that counts as a command of this size leaves the space that a compaction needs. */
   fitsDelete(group: GroupId, bytes: number): boolean {
-    const freeBytes = this.#last?.room.groups.get(group)?.freeBytes ?? Number.POSITIVE_INFINITY;
-    return freeBytes - this.#promisedBytes - storedBytesOf(bytes) >= this.untouchedBytes;
+    return this.#leftBytes(group) - storedBytesOf(bytes) >= this.untouchedBytes;
+  }
+
+  /** Whether a delete that counts as a command of this size leaves most of the free space, however little that is. */
+  isSmallDelete(group: GroupId, bytes: number): boolean {
+    return storedBytesOf(bytes) <= EXHAUSTED_PART * this.#leftBytes(group);
+  }
+
+  #leftBytes(group: GroupId): number {
+    return (this.#last?.room.groups.get(group)?.freeBytes ?? Number.POSITIVE_INFINITY) - this.#promisedBytes;
   }
 
   /** Call with the size of each command that is admitted. */

@@ -35,12 +35,14 @@ t.test("a range delete on a nearly full disk waits for space, and all else conti
 });
 
 t.test("a range delete takes shorter steps only if its first would not fit", async (t) => {
-  for (const [freeBytes, isWhole] of [
-    [RESERVE_BYTES / 3 + 2 ** 21, false],
-    [2 ** 40, true],
+  for (const [freeBytes, keyBytes, isWhole] of [
+    [RESERVE_BYTES / 3 + 2 ** 21, 1900, false],
+    [2 ** 40, 1900, true],
+    [0.3 * RESERVE_BYTES, 10, true],
   ] as const) {
     const { cluster, client, ended, leader } = virtualCluster(1);
-    const keys = Array.from({ length: KEYS }, (_, index) => `a/${index}`.padEnd(1500, "-"));
+    // The first key is no measure of the others.
+    const keys = Array.from({ length: 2 * KEYS }, (_, index) => `a/${index}`.padEnd(index && keyBytes, "-"));
     await ended(client.putAll(keys.map((key) => [key, "old"] as const)));
     await cluster.runFor(6000);
     leader().storage.fill(freeBytes);
@@ -50,7 +52,7 @@ t.test("a range delete takes shorter steps only if its first would not fit", asy
     const { revision } = await remove();
     leader().storage.fill(2 ** 40);
     await cluster.runFor(2000);
-    t.match(await remove(), { count: KEYS, revision }, "a retry gets the first result");
+    t.match(await remove(), { count: keys.length, revision }, "a retry gets the first result");
     t.equal((await ended(client.get("b"))).revision === revision, isWhole);
     t.equal(leader().groups[0]?.state.machine.keyCount, 0);
   }
