@@ -189,7 +189,7 @@ export const CHANGE_NAMES: { readonly [Kind in Operation["kind"]]?: Readonly<Rec
   "principal-rotate": ROTATE,
 };
 
-export function validateOptionsChangeOptions(options: ChangeOptions, kind: Operation["kind"]): void {
+export function validateChangeOptions(options: ChangeOptions, kind: Operation["kind"]): void {
   const common = "fence" in declarationOf({ kind }).options ? FENCED : CHANGE;
   validateOptions("option", options, CHANGE_NAMES[kind] ?? common);
   const { requestId, identity } = options;

@@ -13,7 +13,7 @@ import type { Reply } from "../../core/wire/reply-messages.ts";
 import { forbiddenChange, forbiddenRequest } from "../../core/wire/request-rights.ts";
 import { objectOf } from "../arguments/misuse.ts";
 import { withOwnBytes } from "../arguments/operations.ts";
-import { validateOptionsChangeOptions } from "../arguments/option-names.ts";
+import { validateChangeOptions } from "../arguments/option-names.ts";
 import { ownCopy } from "../arguments/own-copy.ts";
 import type { ChangeOptions, ClientOptions } from "../options.ts";
 import type { Answered } from "../replies.ts";
@@ -144,7 +144,7 @@ export class Caller {
   /** Throws for an invalid or forbidden operation. */
   #change(wanted: Operation, options: ChangeOptions): Promise<Result & Answered> {
     const { rights, calls, clock, writer } = this.#session;
-    validateOptionsChangeOptions(options, wanted.kind);
+    validateChangeOptions(options, wanted.kind);
     const operation = rights === undefined ? wanted : narrowed(rights, wanted);
     const refused = invalidReason(operation) ?? (rights && forbiddenChange(rights, operation));
     if (refused !== undefined)

@@ -10,7 +10,7 @@ const KEPT = [
   { mutant: "long-poll-ends-inside-revision", seed: 5, rule: /^I22 a watch delivers/ },
   { mutant: "list-joins-current-pages", seed: 5, rule: /^I22 / },
   { mutant: "watches-evict-bookmarks", seed: 23, rule: /^I42 every poll/ },
-  { mutant: "group-stamps-with-any-clock", seed: 41, rule: /^I25 nothing expires early/, hasShards: true },
+  { mutant: "group-stamps-with-any-clock", seed: 81, rule: /^I25 nothing expires early/, hasShards: true },
   { mutant: "recovery-outruns-restore", seed: 12, rule: /^revisions rise across a restore/, hasShards: true },
 ];
 

@@ -156,13 +156,13 @@ function list(run: Run, directory: BackupDirectory): Result {
 
 async function verify(run: Run, listed: BackupDirectory, job: Job): Promise<Result> {
   const identities = await identitiesOf(run);
-  const histories = historiesOf(listed);
   // Another cluster's generations may need another key, and that error would hide the list of choices.
-  const restores = !run.args.flag("hashes-only") && !histories.isAmbiguous;
+  const restores = !run.args.flag("hashes-only") && !historiesOf(listed).isAmbiguous;
   const { damages, reachedMs, files, comparisons, restoredKeys, directory } = await verifyDirectory(
     { directory: listed, identities, job },
     restores,
   );
+  const histories = historiesOf(directory);
   const spans = damages.length > 0 ? [] : contentsOf(directory).spans;
   const restored =
     restoredKeys === undefined
