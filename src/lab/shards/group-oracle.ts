@@ -108,7 +108,10 @@ export class GroupOracle {
     const nowMs = this.#nowMs;
     this.#leadMaxMs = Math.max(this.#leadMaxMs, batch.stampMs - nowMs * this.#rateMax);
     this.#stamps?.onProposed(index, batch.stampMs, nowMs);
-    this.#pace.onProposed(batch, nowMs);
+    // A pause delays the root group's heartbeats by its whole length, which the manual states as a limitation.
+    const { group, members } = this.#options;
+    const { sinceResumeMs } = present(members[index], "the member exists").host;
+    if (group === ROOT_GROUP || sinceResumeMs > HEARTBEAT_DELAY_MS_MAX) this.#pace.onProposed(batch, nowMs);
   }
 
   #onLearned(entry: ChosenEntry): void {

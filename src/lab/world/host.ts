@@ -67,6 +67,7 @@ export class Host implements Clock, Timers {
   #suspendedAtMs: number | undefined;
   /** The total time that the machine has been suspended, in virtual ms. Its clock and timers lag by that much. */
   #suspendedMs = 0;
+  #resumedAtMs = Number.NEGATIVE_INFINITY;
   #onWake: (() => void)[] = [];
   #leaptMs = 0;
   #wallMs: number;
@@ -144,10 +145,16 @@ export class Host implements Clock, Timers {
     this.#suspendedAtMs = this.#options.scheduler.nowMs;
   }
 
+  /** The virtual time since a pause or a suspension last ended. */
+  get sinceResumeMs(): number {
+    return this.#options.scheduler.nowMs - this.#resumedAtMs;
+  }
+
   /** Resumes the process like SIGCONT: overdue timers run first, then queued input. */
   resume(): void {
     if (this.#state !== "paused") return;
     this.#state = "running";
+    this.#resumedAtMs = this.#options.scheduler.nowMs;
     this.#wake();
     const held = [...this.#heldTimers, ...this.#held];
     this.#heldTimers = [];
