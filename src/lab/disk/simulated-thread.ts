@@ -2,16 +2,21 @@ import type { Disk } from "../../node/storage/disk.ts";
 import type { OpenStateThread, StateThread } from "../../node/storage/state/lazy-thread.ts";
 import { type JobFiles, STATE_JOBS } from "../../node/storage/state/state-jobs.ts";
 
-/** Simulates a process's state thread. Each job runs as one step between two disk waits. */
+/** Simulates a process's state thread. Each job runs as one step between two disk waits, and reports how long it was queued. */
 export function simulatedThread(
   disk: Disk,
   wait: () => Promise<void>,
   parts: Pick<JobFiles, "crypto" | "clock">,
+  onQueued: (queuedMs: number) => void,
 ): OpenStateThread {
   let lastJob: Promise<unknown> = Promise.resolve();
   const enqueue = <Output>(job: () => Promise<Output>): Promise<Output> => {
+    const sinceMs = parts.clock.nowMs();
     const answered = lastJob
-      .then(() => wait())
+      .then(() => {
+        onQueued(parts.clock.nowMs() - sinceMs);
+        return wait();
+      })
       .then(job)
       .finally(wait);
     lastJob = answered.catch(() => undefined);

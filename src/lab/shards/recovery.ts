@@ -48,6 +48,11 @@ export async function recoverShards(world: ShardWorld): Promise<void> {
   for (const program of [...programs, ...world.gateways]) program.kill();
   // After a restart, a node keeps retired groups for a backup for up to ten minutes.
   await (world.plan.hasBackup ? awaitIdle(cluster) : awaitOrder(cluster, BACKOFF_MS_MAX));
+  await awaitRule(cluster, "a disk works off its backlog", () =>
+    cluster.present.flatMap(
+      (member) => member.status()?.alarms.filter((text) => text.includes("stalled")) ?? [],
+    ),
+  );
   for (const group of cluster.ledger.map.groups.filter(({ isRetired }) => !isRetired))
     checkSize(group, cluster.membership);
 }

@@ -30,6 +30,8 @@ export type DiskPace = readonly [min: number, max: number];
 
 /** The usual `disk.timeout` is short, so that a seed can reach it. */
 export const LAB_DISK_TIMEOUT_MS = 10_000;
+/** A job that was queued this long may, with its own writes, have been pending for the two seconds that count as a stall. */
+const BACKLOG_MS = 1_800;
 export const DATA_DIRECTORY = "/data";
 /** Startup clears the whole journal, so it is kept small even when sizes are not scaled. */
 const USUAL_SIZES: Sizes = { ...SIZES, ringSectors: 256, commitSectorsMax: 64 };
@@ -77,7 +79,7 @@ export class MemberDisk {
   onMisdirected: ((offset: number) => number | undefined) | undefined;
   isReplaced = false;
   wasFilled = false;
-  /** Whether write delays or stalls were injected. */
+  /** Whether write delays or stalls were injected, or many groups' writes have queued up on a slow disk. */
   wasSlowed = false;
   /** Whether a state or a snapshot was damaged on purpose. A node whose log is truncated then needs another's snapshot. */
   isStateDamaged = false;
@@ -226,7 +228,9 @@ export class MemberDisk {
     drive.onChange();
     const disk = new SimulatedDisk(volume, drive);
     this.#disk = disk;
-    const openStateThread = simulatedThread(disk, drive.wait, { crypto, clock: host });
+    const openStateThread = simulatedThread(disk, drive.wait, { crypto, clock: host }, (queuedMs) => {
+      this.wasSlowed ||= queuedMs > BACKLOG_MS;
+    });
     // Even a failed start takes time.
     await drive.wait();
     try {
