@@ -47,6 +47,8 @@ export class Snapshots {
     this.server = new SnapshotServer(context, this.#maker, peerSender, this.pins);
     this.savers = new SnapshotSavers(context, this.#maker);
     this.#fetch = new SnapshotFetch(context, peerSender, notices);
+    // The node answers status requests before its first tick.
+    if (this.#isQuarantined()) this.#reportQuarantine();
   }
 
   /** A fetched state that may replace the current one once its writes have ended. */
@@ -268,14 +270,17 @@ export class Snapshots {
     return this.#context.state.quarantine !== undefined && !this.#isRefetching;
   }
 
+  #reportQuarantine(): void {
+    const { state, alarms } = this.#context;
+    const how =
+      "it votes, but cannot serve reads until 'kvadm refetch' replaces its state with that of another member";
+    alarms.raise("quarantined", `fenced: ${state.quarantine}; ${how}`);
+  }
+
   /** Reports a lost state to the operator, and whether waiting will help. */
   #reportLost(nowMs: number): void {
-    const { state, alarms } = this.#context;
-    if (state.quarantine !== undefined && this.#isQuarantined()) {
-      const how =
-        "it votes, but cannot serve reads until 'kvadm refetch' replaces its state with that of another member";
-      return alarms.raise("quarantined", `fenced: ${state.quarantine}; ${how}`);
-    }
+    if (this.#isQuarantined()) return this.#reportQuarantine();
+    const { alarms } = this.#context;
     const what = "the state is lost: this node votes, but cannot serve reads";
     const outlook = this.#fetch.isInVain(nowMs)
       ? "no member can provide a snapshot: start the members that have data, free disk space on them, or restore a backup"
