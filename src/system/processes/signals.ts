@@ -28,6 +28,18 @@ export function onSignals<Name extends NodeJS.Signals>(
   };
 }
 
+/**
+ * Keeps SIGTERM fatal while other listeners come and go, until the returned function is called. Node drops a signal that has
+ * arrived when its last listener is removed.
+ */
+export function keepSigtermFatal(): () => void {
+  const release = onSignals(["SIGTERM"], (signal) => {
+    release();
+    process.kill(process.pid, signal);
+  });
+  return release;
+}
+
 /** `end` is the process's exit code, or the signal that killed it. */
 export function statusOf(end: number | NodeJS.Signals): ShellStatus {
   return (typeof end === "number" ? end : 128 + constants.signals[end]) as ShellStatus;

@@ -8,7 +8,7 @@ import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Timer } from "../../../core/base/seams.ts";
 import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";
-import { untilInterrupted } from "../../../system/processes/signals.ts";
+import { keepSigtermFatal, untilInterrupted } from "../../../system/processes/signals.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
@@ -185,12 +185,14 @@ async function follow(
   const reports = reportsOf(run, watch, signal, () => {
     isListing = false;
   });
+  const release = run.args.has("exec") ? keepSigtermFatal() : undefined;
   try {
     for await (const report of quietMs === undefined
       ? reports
       : bursts(now ? wholeRevisions(reports) : reports, quietMs, merged))
       if (!signal.aborted) await reportChange(run, report, signal);
   } finally {
+    release?.();
     watch.close();
     await reports.return(undefined);
   }
