@@ -18,8 +18,12 @@ export async function hasWritesSince(
   { applied, revision }: Pick<NodeStatus, "applied" | "revision">,
   job: Job,
 ): Promise<boolean> {
-  if (await hasRequest(directory, applied, changesAccess)) return true;
-  if (!(await hasRequest(directory, applied, (one) => changedKeysMax(one) > 0))) return false;
+  let hasWriteRequests = false;
+  for await (const operation of loggedOperations(directory, applied)) {
+    if (changesAccess(operation)) return true;
+    hasWriteRequests ||= changedKeysMax(operation) > 0;
+  }
+  if (!hasWriteRequests) return false;
   // A standby that tries to become leader sends transactions that fail, and only their execution shows that.
   return (await replayedRevision(directory, job).catch(() => undefined)) !== revision;
 }
@@ -36,18 +40,13 @@ function changesAccess(operation: Operation): boolean {
   }
 }
 
-async function hasRequest(
-  directory: string,
-  from: number,
-  matches: (operation: Operation) => boolean,
-): Promise<boolean> {
+async function* loggedOperations(directory: string, from: number): AsyncGenerator<Operation> {
   const log = await readLogOffline(directory, new SystemCrypto()).catch(() => undefined);
   try {
     for (const { slot, value } of log?.entries() ?? []) {
       const batch = slot >= from && value.kind === "batch" ? decodeBatch(value.bytes) : "";
-      if (typeof batch !== "string" && batch.commands.some((one) => matches(one.operation))) return true;
+      if (typeof batch !== "string") for (const { operation } of batch.commands) yield operation;
     }
-    return false;
   } finally {
     await log?.close();
   }

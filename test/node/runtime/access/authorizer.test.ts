@@ -36,7 +36,16 @@ async function startCluster() {
   const leader = cluster.members.find(({ isServing }) => isServing)!;
   const [node, third] = cluster.members.filter((member) => member !== leader);
   const play = (story: () => Promise<void>) => cluster.play(story());
-  return { cluster, admin, leader, node: node!, third: third!, lost, play };
+  /** Kills the leader, and returns its successor as soon as that is elected. */
+  const replaceLeader = async () => {
+    leader.kill();
+    for (;;) {
+      await cluster.host.sleep(10);
+      const successor = [node!, third!].find(({ groups }) => groups[0]?.isLeading);
+      if (successor !== undefined) return successor;
+    }
+  };
+  return { cluster, admin, leader, node: node!, third: third!, lost, play, replaceLeader };
 }
 
 t.test("without a quorum an admin can diagnose a node, and only its own root can change it", async (t) => {
@@ -82,16 +91,11 @@ t.test("a node that cannot catch up obeys a current admin, but not a revoked one
 });
 
 t.test("a new leader drops the writes that it has queued before it learned of a revocation", async (t) => {
-  const { cluster, admin, leader, node, third, lost, play } = await startCluster();
+  const { cluster, admin, lost, play, replaceLeader } = await startCluster();
   await play(async () => {
     lost.add(MESSAGE_TYPE.accepted);
     await failureOf(admin.revokePrincipal("former", { timeoutMs: 200 }));
-    leader.kill();
-    let successor: typeof node | undefined;
-    while (successor === undefined) {
-      await cluster.host.sleep(10);
-      successor = [node, third].find(({ groups }) => groups[0]?.isLeading);
-    }
+    const successor = await replaceLeader();
     const puts = ["former", FIRST_ADMIN].map((id) => outcomeOf(cluster.client(id, [successor]).put(id, "1")));
     await cluster.host.sleep(100);
     lost.clear();
@@ -100,16 +104,11 @@ t.test("a new leader drops the writes that it has queued before it learned of a 
 });
 
 t.test("a new leader keeps the last admin, although it has not applied the other's revocation", async (t) => {
-  const { cluster, admin, leader, node, third, lost, play } = await startCluster();
+  const { cluster, admin, lost, play, replaceLeader } = await startCluster();
   await play(async () => {
     lost.add(MESSAGE_TYPE.accepted);
     await failureOf(admin.revokePrincipal("former", { timeoutMs: 200 }));
-    leader.kill();
-    let successor: typeof node | undefined;
-    while (successor === undefined) {
-      await cluster.host.sleep(10);
-      successor = [node, third].find(({ groups }) => groups[0]?.isLeading);
-    }
+    const successor = await replaceLeader();
     const revocation = outcomeOf(cluster.client(FIRST_ADMIN, [successor]).revokePrincipal(FIRST_ADMIN));
     await cluster.host.sleep(100);
     lost.clear();
@@ -138,15 +137,10 @@ t.test("an admin whose key was rotated during its revocation does not count as s
 });
 
 t.test("a write that a new leader has queued succeeds if its client repeats it on a new link", async (t) => {
-  const { cluster, leader, node, third, lost, play } = await startCluster();
+  const { cluster, lost, play, replaceLeader } = await startCluster();
   await play(async () => {
     lost.add(MESSAGE_TYPE.accepted);
-    leader.kill();
-    let successor: typeof node | undefined;
-    while (successor === undefined) {
-      await cluster.host.sleep(10);
-      successor = [node, third].find(({ groups }) => groups[0]?.isLeading);
-    }
+    const successor = await replaceLeader();
     const [first, second] = [cluster.client("former", [successor]), cluster.client("former", [successor])];
     const { requestId } = await first.put("a", "1", { timeoutMs: 50 }).catch((error) => error);
     const retry = outcomeOf(second.put("a", "1", { requestId: parseRequestId(requestId)! }));
