@@ -284,7 +284,7 @@ export class Group {
     this.#lag?.tick(this.state.applied, nowMs);
     this.reclaimer.tick();
     if (this.context.space.callsFor("flush", this.id)) this.state.hurryTo(this.state.applied);
-    this.state.keepFree(this.context.space.untouchedBytes);
+    this.state.setReserve(this.context.space.reserveBytes);
     if (this.context.space.callsFor("hold-state", this.id)) return;
     const rank = flushRank(this.context.groupRoster.members, this.context.self, this.consensus.view.leader);
     if (this.context.storage.raiseFormat(this.state.machine))

@@ -134,8 +134,8 @@ export interface StateStorage extends AppliedState {
   trim?(done: () => void): boolean;
   /** Once all earlier changes are compacted, flushes and trims remove the records that this revision has replaced. */
   dropReplaced?(revision: number): void;
-  /** Sets the disk space that trims must leave for the log and for flushes. */
-  keepFree?(bytes: number): void;
+  /** Sets the disk reserve, of which trims leave `UNTOUCHED_PART` free. */
+  setReserve?(bytes: number): void;
   /** The fraction of the current flush that is on disk, from 0 to 1, if known. */
   readonly flushedPart?: number;
   /** Whether a write has been pending for several seconds. */

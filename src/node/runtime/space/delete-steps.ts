@@ -18,7 +18,7 @@ const KEY_OVERHEAD_BYTES = 320;
 export const SHORTENED_STEP_KEYS_MIN = 100;
 
 /** The size of a command that would need as much space as one step. Half, because a command is stored in the log too. */
-function bytesOfStep(keys: number, keyBytesTotal: number): number {
+export function bytesOfStep(keys: number, keyBytesTotal: number): number {
   return (keys * KEY_OVERHEAD_BYTES + KEY_COPIES * Math.min(keyBytesTotal, TXN_DELETED_BYTES_MAX)) / 2;
 }
 

@@ -1,5 +1,6 @@
 import { type Failure, failure } from "../../../core/base/errors.ts";
 import type { GroupId } from "../../../core/base/ids.ts";
+import { UNTOUCHED_PART } from "../../../core/base/limits.ts";
 import type { Clock, DiskSpace } from "../../../core/base/seams.ts";
 import type { QuorumSpace } from "../../../core/paxos/fitness.ts";
 import type { Alarms } from "../health/alarms.ts";
@@ -128,9 +129,9 @@ export class Space {
     return Math.max(0, this.#last?.room.unusedBytes ?? 0);
   }
 
-  /** Trims must leave this much space free. Below it, the node would stop storing entries, including deletes. */
-  get untouchedBytes(): number {
-    return (this.#last?.room.data.reserveBytes ?? 0) / 3;
+  /** The reserve of the disk that holds the states. */
+  get reserveBytes(): number {
+    return this.#last?.room.data.reserveBytes ?? 0;
   }
 
   /** The free space this long ago, or at the oldest sample. */
@@ -169,7 +170,7 @@ export class Space {
 
   /** Whether a delete that counts as a command of this size leaves the space that a compaction needs. */
   fitsDelete(group: GroupId, bytes: number): boolean {
-    return this.#leftBytes(group) - storedBytesOf(bytes) >= this.untouchedBytes;
+    return this.#leftBytes(group) - storedBytesOf(bytes) >= UNTOUCHED_PART * this.reserveBytes;
   }
 
   /** Whether a delete that counts as a command of this size leaves most of the free space, however little that is. */

@@ -291,9 +291,9 @@ export class State {
     this.#loaded.disk.dropReplaced?.(revision);
   }
 
-  /** See `StateStorage.keepFree`. */
-  keepFree(bytes: number): void {
-    this.#loaded.disk.keepFree?.(bytes);
+  /** See `StateStorage.setReserve`. */
+  setReserve(bytes: number): void {
+    this.#loaded.disk.setReserve?.(bytes);
   }
 
   get isFlushing(): boolean {

@@ -26,6 +26,21 @@ import { MARK_KEY, type OnDamage, PinnedState, type StateFiles } from "./pinned-
 import { changesAt, ReplacedRecords } from "./replaced-records.ts";
 import { keyOperation } from "./value-references.ts";
 
+/** The disk space that one commit may use for optional work. */
+export interface FlushSpace {
+  /** For copies of replaced records. A full disk must still allow deletes, so the records beyond that are dropped. */
+  readonly copyBytes: number;
+  /** See `HistoryTrim.step`. */
+  readonly trimBytes: number;
+  /** Whether less than the reserve is free. */
+  readonly isLow: boolean;
+}
+
+interface CommitDeps {
+  readonly crypto: Crypto;
+  readonly sizes: Sizes;
+}
+
 /** The operations that commit a flush batch on either thread: the trim, the flushed rows, and the new mark. */
 export class FlushCommit {
   /** The code paths taken by `operations`. */
@@ -33,6 +48,7 @@ export class FlushCommit {
   readonly #before: PinnedState;
   readonly #batch: PackedBatch;
   readonly #crypto: Crypto;
+  readonly #space: FlushSpace;
   readonly #trim: HistoryTrim;
   /** The flush's rows, excluding those in its blocks. `operations` adds their checksums in place. */
   readonly #rows: RowOperation[];
@@ -41,16 +57,17 @@ export class FlushCommit {
   readonly #replacedRows: RowOperation[] = [];
 
   /** `before` must not change while the operations are in use, because they read large records from it. */
-  constructor(before: PinnedState, batch: PackedBatch, crypto: Crypto, sizes: Sizes) {
+  constructor(before: PinnedState, batch: PackedBatch, space: FlushSpace, { crypto, sizes }: CommitDeps) {
     const { compacted } = batch.mark.machine;
     this.#before = before;
     this.#batch = batch;
     this.#crypto = crypto;
+    this.#space = space;
     this.#rows = batch.rows.flatMap((stream) => splitRows(stream).rows);
     const { revisions, lengths } = batch.changes.rows;
     const changeBytes = lengths.slice(firstAtLeast(revisions, compacted + 1, Number));
     for (const { table, value } of this.#rows) if (table === "events") changeBytes.push(value?.length ?? 0);
-    this.#replaced = new ReplacedRecords(before, batch.changes, batch.mark.machine);
+    this.#replaced = new ReplacedRecords(before, batch.changes, batch.mark.machine, space.isLow);
     this.#trim = new HistoryTrim(before, { compacted, changeBytes, replaced: this.#replaced }, sizes);
   }
 
@@ -70,23 +87,19 @@ export class FlushCommit {
   }
 
   /** Looks for compacted changes to remove, for one step. Call until it returns false, and before `operations`. */
-  trim(spaceBytes = Number.POSITIVE_INFINITY): boolean {
-    return this.#trim.step(spaceBytes);
+  trim(): boolean {
+    return this.#trim.step(this.#space.trimBytes);
   }
 
-  /**
-   * Encodes lazily, so that the main thread can do the work incrementally. Consume it once, before any is written.
-   * `spaceBytes` limits the space used by copies of replaced records. A full disk must still allow deletes, so the
-   * records beyond that are dropped.
-   */
-  *operations(spaceBytes = Number.POSITIVE_INFINITY): Generator<RowOperation> {
+  /** Encodes lazily, so that the main thread can do the work incrementally. Consume it once, before any is written. */
+  *operations(): Generator<RowOperation> {
     const crypto = this.#crypto;
     const { changes, mark } = this.#batch;
     for (const operation of this.#trim.operations) {
       this.paths.add(operation.table === "keys" ? "value-rescued" : "changes-trimmed");
       yield withChecksum(crypto, operation);
     }
-    for (const operation of this.#replacedOperations(spaceBytes)) {
+    for (const operation of this.#replacedOperations()) {
       this.#replacedRows.push(operation);
       yield operation;
     }
@@ -153,8 +166,8 @@ export class FlushCommit {
     return [...last.values()].flatMap(({ key, value }) => (value === undefined ? [] : [key]));
   }
 
-  *#replacedOperations(spaceBytes: number): Generator<RowOperation> {
-    let leftBytes = spaceBytes;
+  *#replacedOperations(): Generator<RowOperation> {
+    let leftBytes = this.#space.copyBytes;
     for (const { key, record } of this.#replaced.writes()) {
       if (record !== "stored") {
         yield stateOperation(this.#crypto, ROOT_GROUP, { table: "replaced", key, record });

@@ -1,6 +1,6 @@
 import { assert } from "../../../core/base/assert.ts";
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
-import { FLUSH_ROWS_MAX, KEY_BYTES_MAX } from "../../../core/base/limits.ts";
+import { FLUSH_ROWS_MAX, KEY_BYTES_MAX, UNTOUCHED_PART } from "../../../core/base/limits.ts";
 import { NO_CHANGES } from "../../../core/kv/memtable/packed-rows.ts";
 import { releaseBlocks } from "../../../core/kv/memtable/spare-blocks.ts";
 import { detached, type GroupDeps } from "../deps.ts";
@@ -20,7 +20,7 @@ import {
 import { type Incremental, mapIncrementally } from "../step-rows.ts";
 import type { CommitTimer, MarkedBatch, RecoveredState, StateSpace, StateStorage } from "../storage.ts";
 import { DiskPace, PAUSE_MS } from "./disk-pace.ts";
-import { FlushCommit } from "./flush-commit.ts";
+import { FlushCommit, type FlushSpace } from "./flush-commit.ts";
 import { QUEUES } from "./flush-pieces.ts";
 import { trimsMoreThan } from "./history-trim.ts";
 import type { LazyThread, StateThread } from "./lazy-thread.ts";
@@ -68,7 +68,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   #isTrimmed = false;
   /** The space that the last trim needed; see `HistoryTrim.neededBytes`. */
   #neededBytes = 0;
-  #keptFreeBytes = 0;
+  #reserveBytes = 0;
   /** The file's free pages when it last grew. They may be unusable, since large values need contiguous pages. */
   #uselessBytes = 0;
   /** Resolves once the last commit is visible to readers. */
@@ -130,8 +130,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     this.#drop = new ReplacedDrop(revision);
   }
 
-  keepFree(bytes: number): void {
-    this.#keptFreeBytes = bytes;
+  setReserve(bytes: number): void {
+    this.#reserveBytes = bytes;
   }
 
   prefetch(keys: () => readonly Uint8Array[]): void {
@@ -253,14 +253,11 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   *#flushHere(batch: MarkedBatch, done: () => void): Incremental<void> {
     const { environment, crypto, disk, onPath } = this.#parts;
     onPath?.("small-slice");
-    const commit = new FlushCommit(this, yield* packBatch(batch), crypto, disk.sizes);
-    const trimBytes = this.#spaceForTrims();
-    while (commit.trim(trimBytes)) yield;
+    const packed = yield* packBatch(batch);
+    const commit = new FlushCommit(this, packed, this.#flushSpace(), { crypto, sizes: disk.sizes });
+    while (commit.trim()) yield;
     environment.useFormat?.(formatOf(batch.meta));
-    const operations = (yield* mapIncrementally(
-      commit.operations(this.#spaceForCopies()),
-      (taken) => taken,
-    )).flat();
+    const operations = (yield* mapIncrementally(commit.operations(), (taken) => taken)).flat();
     this.#whenRedone(() => {
       const startMs = this.#timer?.nowMs() ?? 0;
       return this.#guarded(environment.commit(operations)).then(() => {
@@ -283,8 +280,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     this.#whenRedone(async () => {
       // Only the current snapshot writer needs the flush's rows. One that begins during the flush has not read any row yet.
       const { writer, mark: before } = this;
-      const space = { spaceBytes: this.#spaceForCopies(), trimBytes: this.#spaceForTrims() };
-      const job = { before, batch: packed, passed: writer?.passed, ...space };
+      const job = { before, batch: packed, passed: writer?.passed, space: this.#flushSpace() };
       const parts = [...packed.rows, ...packed.changes.blocks];
       const flushedBytes = bytesOf(parts);
       await this.#guarded(thread.run("flush", job, parts));
@@ -330,18 +326,17 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     done();
   }
 
-  /** A replaced record is stored twice until its flush completes. The flush's own rows and the log need space too. */
-  #spaceForCopies(): number {
+  #flushSpace(): FlushSpace {
     const { disk, environment } = this.#parts;
-    return (disk.freeBytes(environment.options.path) + this.#spareBytes()) * COPIED_PART_MAX;
-  }
-
-  /** A trim is not urgent, so it uses only space that is definitely free and not otherwise needed. */
-  #spaceForTrims(): number {
-    const { disk, environment } = this.#parts;
-    const spareBytes = Math.max(0, this.#spareBytes() - this.#uselessBytes);
-    const freeBytes = disk.freeBytes(environment.options.path) + spareBytes - this.#keptFreeBytes;
-    return Math.max(0, freeBytes) * COPIED_PART_MAX;
+    const [unusedBytes, spareBytes] = [disk.freeBytes(environment.options.path), this.#spareBytes()];
+    const usableBytes = unusedBytes + Math.max(0, spareBytes - this.#uselessBytes);
+    return {
+      // A replaced record is stored twice until its flush completes. The flush's own rows and the log need space too.
+      copyBytes: (unusedBytes + spareBytes) * COPIED_PART_MAX,
+      // A trim is not urgent, so it uses only space that is definitely free and not otherwise needed.
+      trimBytes: Math.max(0, usableBytes - this.#reserveBytes * UNTOUCHED_PART) * COPIED_PART_MAX,
+      isLow: usableBytes < this.#reserveBytes,
+    };
   }
 
   #spareBytes(): number {
@@ -349,7 +344,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   }
 
   #isTrimWaiting(): boolean {
-    return this.#neededBytes > 0 && this.#neededBytes > this.#spaceForTrims();
+    return this.#neededBytes > 0 && this.#neededBytes > this.#flushSpace().trimBytes;
   }
 
   #measure() {

@@ -127,7 +127,8 @@ export class HistoryTrim {
     for (const [offset, event] of placedEvents(body)) {
       const isKept = this.#batch.replaced.isRetained(event.key);
       if (isKept || this.#mustMove(event, { revision, part, offset }))
-        bytes += storedBytesMax(event.record?.value.length ?? 0);
+        bytes +=
+          event.record === undefined ? 0 : storedBytesMax(event.key.length + event.record.value.length);
     }
     if (this.#last !== undefined) return bytes === 0;
     if (bytes > spaceBytes) this.neededBytes = bytes;

@@ -1,6 +1,7 @@
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { type ChangeRecord, replacesRecord } from "../../../core/kv/history/change-record.ts";
 import { eventsFollowing, ROW_HEADER_BYTES } from "../../../core/kv/history/event-layout.ts";
+import { firstChangeFrom } from "../../../core/kv/history/revision-at.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
 import {
@@ -19,7 +20,7 @@ export interface ReplacedWrite {
   readonly record: KeyRecord | "stored" | undefined;
 }
 
-type StoredKeys = Pick<ChangeReader, "head" | "tombstone" | "replaced">;
+type StoredKeys = Pick<ChangeReader, "head" | "tombstone" | "replaced" | "eventRows">;
 
 /**
  * Decides which old records one commit keeps. A change finds the record that it replaced in the change before it. Only a
@@ -32,15 +33,17 @@ export class ReplacedRecords {
   readonly #stored: StoredKeys;
   readonly #changes: ChangeBlocks;
   readonly #meta: MachineMeta;
+  readonly #isSpaceLow: boolean;
   /** The last change trimmed from the history for each key. */
   readonly #leaving = new Map<string, ChangeRecord>();
   #written: ReadonlyMap<string, ChangeRecord> | undefined;
 
-  /** `stored` is the state before the commit. The other two are those of its flush. */
-  constructor(stored: StoredKeys, changes: ChangeBlocks, meta: MachineMeta) {
+  /** `stored` is the state before the commit. `changes` and `meta` are those of its flush. */
+  constructor(stored: StoredKeys, changes: ChangeBlocks, meta: MachineMeta, isSpaceLow: boolean) {
     this.#stored = stored;
     this.#changes = changes;
     this.#meta = meta;
+    this.#isSpaceLow = isSpaceLow;
   }
 
   /** The flush's last change of each key that it writes or removes, by the key's text. */
@@ -54,10 +57,19 @@ export class ReplacedRecords {
     this.#leaving.set(text, change);
   }
 
-  /** Whether the history still has a change of this key after the flush. */
+  /** Whether, after the flush, the history still has a change of this key that needs the record before it. */
   isRetained(key: Uint8Array, text = keyText(key)): boolean {
-    const newest = this.written.get(text)?.revision ?? this.#newestStored(key);
-    return newest > this.#meta.compacted;
+    const { compacted } = this.#meta;
+    const written = this.written.get(text);
+    if (written !== undefined) return written.revision > compacted && !this.#needsNoRecord(written);
+    const head = this.#stored.head(key);
+    if (head !== undefined) return head.modRevision > compacted;
+    const deleted = this.#stored.tombstone(key) ?? 0;
+    // Finding the key within its revision would take a scan. The step of a range delete is uniform, so any change will do.
+    return (
+      deleted > compacted &&
+      !(this.#isSpaceLow && this.#needsNoRecord(firstChangeFrom(this.#stored, deleted)))
+    );
   }
 
   /** Call once, after the trim. The records are views of the changes. */
@@ -95,7 +107,7 @@ export class ReplacedRecords {
       if (row.revision <= compacted) for (const change of row.events) this.onTrimmed(change);
       for (const change of eventsFollowing(row.encoded.subarray(ROW_HEADER_BYTES), outsideUpTo)) {
         const { key, revision, previousRevision } = change;
-        if (revision <= compacted || !replacesRecord(change)) continue;
+        if (revision <= compacted || !replacesRecord(change) || this.#needsNoRecord(change)) continue;
         if (previousRevision <= compacted || shards.isBeforeArrival(key, previousRevision, revision))
           replacing.push(change);
       }
@@ -114,8 +126,13 @@ export class ReplacedRecords {
     return kept && { key, record: undefined };
   }
 
-  #newestStored(key: Uint8Array): number {
-    return this.#stored.head(key)?.modRevision ?? this.#stored.tombstone(key) ?? 0;
+  /**
+   * A range delete can be compacted before its last step. No read can reach the values that it removes afterward, and
+   * only a lagging watch could report them. Copying them would use up the space that the compaction was meant to free.
+   */
+  #needsNoRecord(change: ChangeRecord | undefined): boolean {
+    const revision = change?.effectiveRevision;
+    return this.#isSpaceLow && revision !== undefined && revision <= this.#meta.compacted;
   }
 }
 

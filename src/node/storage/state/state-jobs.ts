@@ -21,7 +21,7 @@ import {
 import type { BuildStep } from "../snapshots/state-build.ts";
 import { BYTES_PER_ROW } from "../step-rows.ts";
 import { type BuildCommits, buildCommits } from "./built-rows.ts";
-import { FlushCommit } from "./flush-commit.ts";
+import { FlushCommit, type FlushSpace } from "./flush-commit.ts";
 import type { PackedBatch } from "./packed-batch.ts";
 import { PieceWriter, type WrittenPiece } from "./piece-writer.ts";
 import { PinnedState, rowsAfter, type StateFiles } from "./pinned-state.ts";
@@ -50,10 +50,7 @@ export interface StateJobs {
       readonly before: StateMark;
       readonly batch: PackedBatch;
       readonly passed: Walking | undefined;
-      /** See `FlushCommit.operations`. */
-      readonly spaceBytes?: number;
-      /** See `HistoryTrim.step`. */
-      readonly trimBytes?: number;
+      readonly space: FlushSpace;
     };
     readonly output: undefined;
   };
@@ -112,13 +109,13 @@ type Job<Kind extends JobKind> = (
 export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
   async flush(files, input) {
     const state = new PinnedState(files, input.before, throwDamage);
-    const commit = new FlushCommit(state, input.batch, files.crypto, files.sizes);
+    const commit = new FlushCommit(state, input.batch, input.space, files);
     // If all pages are cached, read-ahead would only copy them.
     if (input.batch.mark.machine.compacted > 0 && files.hasReadDisk())
       files.environment.readAhead?.(commit.trimmed);
-    while (commit.trim(input.trimBytes));
+    while (commit.trim());
     files.environment.useFormat?.(formatOf(input.batch.mark.machine));
-    const writer = new PieceWriter(files, files.clock, commit.operations(input.spaceBytes));
+    const writer = new PieceWriter(files, files.clock, commit.operations());
     files.flushing = { ...input, state, commit, writer };
     return { output: undefined, moved: [] };
   },

@@ -1,16 +1,25 @@
+import { statfsSync } from "node:fs";
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
+import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
 import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { keyText } from "../../../../src/core/kv/key-text.ts";
 import { openStateThread } from "../../../../src/node/daemon/state-thread.ts";
 import { ReplacedDrop } from "../../../../src/node/storage/state/replaced-drop.ts";
 import { del, text } from "../../../framework/fixtures/test-state.ts";
-import { afterEachPiece, newStorage, put } from "../../../framework/storage/disk-machine.ts";
+import {
+  afterEachPiece,
+  clearFrom,
+  newStorage,
+  put,
+  setUp,
+} from "../../../framework/storage/disk-machine.ts";
 import { PastStore } from "../../../framework/storage/past-contract.ts";
 import { learn } from "../../../framework/storage/snapshot-contract.ts";
 import { comparable, record } from "../../../framework/storage/storage-fixture.ts";
 
 const KEYS = Array.from({ length: 80 }, (_, key) => key);
+const NO_COPIES = { copyBytes: 0, trimBytes: 2 ** 40, isLow: false };
 
 /** Every tenth value is large. All have left the history, and one slot has replaced them. */
 async function withOldKeysReplaced({ storage }: Awaited<ReturnType<typeof newStorage>>): Promise<PastStore> {
@@ -43,13 +52,36 @@ t.test("a disk without space for the copies takes the deletes, and reads of them
     const thread = present(await openStateThread(options), "it starts");
     return {
       close: () => thread.close(),
-      run: (kind, input, moved) => thread.run(kind, { ...input, spaceBytes: 0 }, moved),
+      run: (kind, input, moved) => thread.run(kind, { ...input, space: NO_COPIES }, moved),
     };
   });
   const store = await withOldKeysReplaced(opened);
   t.same(store.rangeAt(store.compacted), { kind: "forgotten", since: store.compacted + 1 });
   t.equal(store.countAt(store.compacted + KEYS.length), 60);
   await opened.storage.close();
+});
+
+t.test("a low disk keeps no values for the later steps of a range delete that is compacted", async (t) => {
+  const [DELETE, STEP_KEYS] = [KEYS.length + 1, 20];
+  for (const [isLow, compacted, expected] of [
+    [true, DELETE, 0],
+    [false, DELETE, KEYS.length - STEP_KEYS],
+    [true, DELETE - 1, KEYS.length],
+  ] as const) {
+    const { path, storage, state, write } = await setUp(t, undefined, CLUSTER_LATEST);
+    await write(...KEYS.map((key) => put(key, 500)));
+    await write(clearFrom("k", STEP_KEYS));
+    await write();
+    const { bavail, bsize } = statfsSync(path);
+    state.setReserve?.(isLow ? 2 * bavail * bsize : 0);
+    await write({ kind: "compact", revision: compacted });
+    await write();
+    await write();
+    t.same([...state.heads(text("k"), undefined)], []);
+    const kept = KEYS.filter((key) => [...state.replaced(text(`k${key}`))].length > 0);
+    t.equal(kept.length, expected);
+    await storage.close();
+  }
 });
 
 t.test(

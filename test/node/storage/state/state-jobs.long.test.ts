@@ -36,6 +36,8 @@ import {
   record,
 } from "../../../framework/storage/storage-fixture.ts";
 
+const AMPLE_SPACE = { copyBytes: 2 ** 40, trimBytes: 2 ** 40, isLow: false };
+
 const large = (seed = 0) => Array.from({ length: SIZES.smallRowsMax + 1 }, (_, key) => put(key, 100, seed));
 
 t.test(
@@ -141,7 +143,7 @@ t.test("a commit that fails late leaves nothing, and damage is told from other f
   ];
   const flush = async (compacted: number) => {
     const batch = { mark: { ...mark, machine: { ...mark.machine, compacted } }, rows, changes: NO_CHANGES };
-    await thread.run("flush", { before: mark, batch, passed: undefined });
+    await thread.run("flush", { before: mark, batch, passed: undefined, space: AMPLE_SPACE });
     await thread.run("piece", { pagesMax: 100 });
   };
   await t.rejects(flush(0), { name: "Error", message: /key size/ });
@@ -203,7 +205,7 @@ t.test("a process can exit in the middle of a large commit", async (t) => {
     const thread = await openStateThread((await createEnvironment(process.argv[1], ["meta", "keys"])).options);
     const { mark } = emptyState(IDENTITY.genesis);
     const rows = [streamOf(Array.from({ length: 50_000 }, (_, at) => ({ table: "keys", key: Buffer.from(String(at)), value: Buffer.alloc(10) })))];
-    await thread.run("flush", { before: mark, batch: { mark, rows, changes: NO_CHANGES } });
+    await thread.run("flush", { before: mark, batch: { mark, rows, changes: NO_CHANGES }, space: ${JSON.stringify(AMPLE_SPACE)} });
     thread.run("piece", { pagesMax: Infinity });
     setTimeout(() => process.exit(3), 20);`;
   const options = { cwd: import.meta.dirname, timeout: 60_000 };

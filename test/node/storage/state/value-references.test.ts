@@ -78,12 +78,12 @@ t.test(
     };
     await write(...Array.from({ length: 200 }, (_, key) => put(key, 4096)));
     await write(...Array.from({ length: 50 }, (_, key) => del(`k${key}`)));
-    state.keepFree?.(Number.MAX_SAFE_INTEGER);
+    state.setReserve?.(Number.MAX_SAFE_INTEGER);
     await write({ kind: "compact", revision: 250 });
     await trimAll();
     t.equal([...state.eventRows(0)][0]?.revision, 51);
     t.equal(state.space?.isTrimWaiting, true);
-    state.keepFree?.(0);
+    state.setReserve?.(0);
     await trimAll();
     t.same([...state.eventRows(0)], []);
     t.equal(state.space?.isTrimWaiting, false);
