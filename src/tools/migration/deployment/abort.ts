@@ -5,11 +5,10 @@ import { KvdError } from "../../../core/base/errors.ts";
 import { metricOf } from "../../../core/base/metrics.ts";
 import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { isBackupPrincipal } from "../../../core/kv/watched-backups.ts";
-import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import { accessDigest } from "../snapshot/etcd-access.ts";
 import { endDryRun } from "./dry-run.ts";
 import { fence } from "./fence.ts";
-import { hasWritesSince } from "./late-writes.ts";
+import { type Checked, hasWritesSince } from "./late-writes.ts";
 import { asAdmin, FIRST_SLOT, type Journal, type Migration, type Origin, unsafe } from "./machine.ts";
 import { withMachineLock } from "./machine-lock.ts";
 import { endpointOf, type PlannedMember } from "./plan-file.ts";
@@ -51,7 +50,7 @@ async function abort(migration: Migration, force: boolean): Promise<Aborted> {
   if (journal.stage === "closed") return reopen(migration, journal);
   let lost: string | undefined;
   /** The status of this machine's node at the check, if it is running. */
-  let checked: NodeStatus | undefined;
+  let checked: Checked | undefined;
   if ("origin" in journal) {
     if (journal.plan !== plan.cluster_id && !force)
       throw unsafe(
@@ -60,7 +59,8 @@ async function abort(migration: Migration, force: boolean): Promise<Aborted> {
       );
     await asAdmin(plan, plan.members, async (client) => {
       const found = await survey(migration, client, journal.origin);
-      checked = found.statuses.find(({ name }) => name === journal.member.name);
+      const status = found.statuses.find(({ name }) => name === journal.member.name);
+      checked = status && { ...status, access: journal.origin.access };
       lost = await writesSince(migration, client, journal, found);
     });
   } else if (await machine.hasAccepted())

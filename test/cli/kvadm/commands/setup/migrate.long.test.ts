@@ -40,12 +40,17 @@ function withoutHttp(home: string): void {
   writeFileSync(join(home, "kvd.yaml"), "http:\n  listen: off\n");
 }
 
-/** A migration in which `lateRequest` runs just before the node stops. */
+/** A migration in which `lateRequest` runs once, just before the node stops. */
 async function migrationWith(lateRequest: () => Promise<unknown>, plan: string, home: string) {
   const services = directoryServices(home);
+  let sent: Promise<unknown> | undefined;
+  const stopNode = () => {
+    sent ??= lateRequest();
+    return sent.then(services.stopNode);
+  };
   return {
     plan: await readPlan(plan),
-    machine: new Machine({ ...services, stopNode: () => lateRequest().then(services.stopNode) }),
+    machine: new Machine({ ...services, stopNode }),
     job: { signal: new AbortController().signal, onProgress() {}, onNote() {} },
     waitMsMax: WAIT_MS,
   } as unknown as Migration;
@@ -215,7 +220,12 @@ t.test("an abort detects a new user in an unencrypted cluster", { skip, timeout:
   await until("kvd serves again, and has the user", deleteUser, WAIT_MS);
   // A request that has changed nothing is no obstacle.
   await client.call("KV.DeleteRange", { key: Buffer.from("missing") });
-  t.match(await kvadm("abort", plan, `--dir=${home}`), { status: 0, stdout: /no write is lost/ });
+  const failingChange = () =>
+    t.rejects(client.call("Auth.UserRevokeRole", { name: "missing", role: "app" }), /user name not found/);
+  t.match(await abortMigration(await migrationWith(failingChange, plan, home), false), {
+    outcome: "given_up",
+    lost: undefined,
+  });
 });
 
 t.test(
