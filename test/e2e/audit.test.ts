@@ -53,13 +53,14 @@ t.test("a range delete through HTTP or the etcd API has its caller's name and ad
   });
   const requestDeleteRange = { key: Buffer.from("txn/"), rangeEnd: Buffer.from("txn0") };
   await etcd.call("KV.Txn", { success: [{ requestDeleteRange }] });
-  const first = await json("/v1/audit?what=delete-range&since=1h&limit=2");
+  const first = await json("/v1/audit?what=delete-range&since=1h&limit=2&timeout=30s");
   t.match(first, {
     entries: [
       { start: "txn/", who: "admin" },
       { start: "door/", source: CALLER },
     ],
     more: true,
+    next: /&timeout=30s/,
   });
   t.match(await json(first.next), { entries: [{ who: "web", source: CALLER, count: 1 }], next: null });
   const { stdout } = await kvadm("audit", "--who", "web");

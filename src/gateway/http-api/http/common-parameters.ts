@@ -41,6 +41,18 @@ export const READ_PARAMETERS: readonly Parameter[] = [
   },
   TIMEOUT,
 ];
+
+/** Declares parameters that a link to the next page keeps. A client may append them to that link again. */
+export function keptInLinks(parameters: readonly Parameter[]): readonly Parameter[] {
+  return parameters.map((parameter) => ({ ...parameter, mayRepeat: true }));
+}
+
+/** The request's `READ_PARAMETERS`, for a link to the next page. */
+export function readParametersOf(query: Parameters): Record<string, string> {
+  const names = query.names.filter((name) => READ_PARAMETERS.some((one) => one.name === name));
+  return Object.fromEntries(names.map((name) => [name, query.text(name) ?? ""]));
+}
+
 export const CHANGE_PARAMETERS: readonly Parameter[] = [
   { ...CONSISTENCY, describe: "writes are always linearizable, so no other value is accepted" },
   TIMEOUT,

@@ -19,7 +19,12 @@ export type ParameterKind =
   | { readonly kind: "choice"; readonly values: readonly string[] };
 
 /** A route's query parameter definition. */
-export type Parameter = ParameterKind & { readonly name: string; readonly describe: string };
+export type Parameter = ParameterKind & {
+  readonly name: string;
+  readonly describe: string;
+  /** Whether it may be specified more than once. The last value counts. */
+  readonly mayRepeat?: boolean;
+};
 
 /** Request fields from the query or body. */
 export interface Fields {
@@ -43,7 +48,8 @@ export class Parameters implements Fields {
     const values = new Map<string, Uint8Array>(others === undefined ? [] : others.#values);
     for (const [name, value] of pairsOf(encoded)) {
       if (!allowed.includes(name)) throw badRequest(unknownReason(name, allowed));
-      if (values.has(name)) throw badRequest(`the parameter ${name} must not be specified more than once`);
+      if (values.has(name) && !declared.some((one) => one.name === name && one.mayRepeat))
+        throw badRequest(`the parameter ${name} must not be specified more than once`);
       values.set(name, value);
     }
     this.#values = values;

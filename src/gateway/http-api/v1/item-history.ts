@@ -1,5 +1,5 @@
 import { plainJson } from "../http/answer.ts";
-import { AT, atOf, READ_PARAMETERS } from "../http/common-parameters.ts";
+import { AT, atOf, keptInLinks, READ_PARAMETERS, readParametersOf } from "../http/common-parameters.ts";
 import { historyKey } from "../http/item-path.ts";
 import { touchKey } from "../http/keys.ts";
 import { octetsField } from "../http/octets.ts";
@@ -33,7 +33,7 @@ export const ITEM_HISTORY: Route = {
       describe: "only changes below this revision",
     },
     { ...AT, describe: "only changes up to this time: an age such as 10m, or an ISO time" },
-    ...READ_PARAMETERS,
+    ...keptInLinks(READ_PARAMETERS),
   ],
   document: {
     tag: "items",
@@ -74,8 +74,17 @@ function planHistory(input: Input): Plan {
         last = change.revision;
         bytes += change.kind === "put" ? change.record.value.length : 0;
       }
-      const next = more ? `/v1/kv/${remainder}?limit=${limit}&before=${last}` : null;
+      const next = more ? nextLink(input, limit, last) : null;
       return plainJson({ ...octetsField("key", key), changes, count: changes.length, more, next });
     },
   };
+}
+
+/** The link needs no `at`, because `before` is the tighter bound. */
+function nextLink({ remainder, query }: Input, limit: number, last: number): string {
+  const read = readParametersOf(query);
+  const parameters = new URLSearchParams({ limit: `${limit}`, before: `${last}`, ...read });
+  // The next page may come from a replica that lags, and would skip the changes that it lacks.
+  if ((read["consistency"] ?? "linearizable") !== "linearizable") parameters.set("min_revision", `${last}`);
+  return `/v1/kv/${remainder}?${parameters}`;
 }

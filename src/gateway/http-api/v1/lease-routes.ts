@@ -3,7 +3,12 @@ import { hasCode } from "../../../core/base/errors.ts";
 import { LEASES_PAGE_MAX, TTL_MS_MAX, TTL_MS_MIN } from "../../../core/base/limits.ts";
 import { parseLeaseId } from "../../../core/kv/lease-id.ts";
 import { json } from "../http/answer.ts";
-import { CHANGE_PARAMETERS, READ_PARAMETERS } from "../http/common-parameters.ts";
+import {
+  CHANGE_PARAMETERS,
+  keptInLinks,
+  READ_PARAMETERS,
+  readParametersOf,
+} from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
 import { JsonFields } from "../http/json-fields.ts";
 import { base64Text, utf8Text } from "../http/octets.ts";
@@ -34,7 +39,7 @@ export const LEASE_ROUTES: readonly Route[] = [
         max: LEASES_PAGE_MAX,
         describe: "the maximum number of leases to return; 1,000 by default",
       },
-      ...READ_PARAMETERS,
+      ...keptInLinks(READ_PARAMETERS),
     ],
     document: {
       tag: TAG,
@@ -134,16 +139,18 @@ function planList({ query }: Input): Plan {
       const page = await client.leases({ ...read("linearizable"), ...wanted });
       const leases = page.leases.map(leaseFields);
       const { more, revision } = page;
-      const next = more ? nextLink(page, limit) : null;
+      const next = more
+        ? nextLink(page, { ...(limit && { limit: `${limit}` }), ...readParametersOf(query) })
+        : null;
       return json({ leases, count: leases.length, more, revision, next }, page);
     },
   };
 }
 
-function nextLink({ leases }: LeasesPage, limit: number | undefined): string | null {
+function nextLink({ leases }: LeasesPage, kept: Readonly<Record<string, string>>): string | null {
   const last = leases.at(-1);
   if (last === undefined) return null;
-  return `/v1/leases?from=${last.id + 1}${limit === undefined ? "" : `&limit=${limit}`}`;
+  return `/v1/leases?${new URLSearchParams({ from: `${last.id + 1}`, ...kept })}`;
 }
 
 async function planGrant({ body }: Input): Promise<Plan> {

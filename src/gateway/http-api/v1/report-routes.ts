@@ -5,7 +5,7 @@ import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
 import { furtherAccessText } from "../../../core/kv/access/access-change.ts";
 import { AUDIT_KINDS } from "../../../core/kv/audit/entry.ts";
 import { json, plainJson } from "../http/answer.ts";
-import { READ_PARAMETERS, TIMEOUT } from "../http/common-parameters.ts";
+import { keptInLinks, READ_PARAMETERS, TIMEOUT } from "../http/common-parameters.ts";
 import { octetsField } from "../http/octets.ts";
 import type { Input, Plan, Route, Schema } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, list, object, octets, orNull, TEXT } from "../http/schemas.ts";
@@ -50,7 +50,7 @@ export const REPORT_ROUTES: readonly Route[] = [
         max: AUDIT_PAGE_MAX,
         describe: "the maximum number of entries; 100 by default",
       },
-      TIMEOUT,
+      ...keptInLinks([TIMEOUT]),
     ],
     document: {
       tag: TAG,
@@ -191,7 +191,7 @@ function planAudit({ query, now }: Input): Plan {
     touches: [],
     act: async ({ client, timing }) => {
       const page = await client.operator.audit({ ...timing, ...filter, before });
-      return plainJson({ ...auditJson(page), next: nextLink(page, filter) });
+      return plainJson({ ...auditJson(page), next: nextLink(page, filter, query.text("timeout")) });
     },
   };
 }
@@ -199,11 +199,12 @@ function planAudit({ query, now }: Input): Plan {
 function nextLink(
   { entries, more }: AuditPage,
   { since, until, prefix, who, what, limit }: AuditOptions,
+  timeout: string | undefined,
 ): string | null {
   if (!more) return null;
   const times = { since: since?.toISOString(), until: until?.toISOString() };
   const keys = prefix instanceof Uint8Array && octetsField("prefix", prefix);
-  const given = Object.entries({ ...times, who, what, ...keys, limit, before: entries.at(-1)?.id });
+  const given = Object.entries({ ...times, who, what, ...keys, limit, before: entries.at(-1)?.id, timeout });
   const pairs = given.flatMap(([name, value]) =>
     value === undefined ? [] : `${name}=${encodeURIComponent(value)}`,
   );
