@@ -32,8 +32,15 @@ export function put(key: number, bytes: number, seed = key): Operation {
   return { kind: "put", key: text(`k${key}`), value: pattern(bytes, seed), previous: false };
 }
 
-export function clearFrom(start: string, stepKeys: number): Operation {
-  return { kind: "clear-range", start: text(start), end: undefined, limit: 0, stepKeys, scope: undefined };
+export function clearPrefix(prefix: string, stepKeys: number): Operation {
+  return {
+    kind: "clear-range",
+    start: text(prefix),
+    end: text(`${prefix}~`),
+    limit: 0,
+    stepKeys,
+    scope: undefined,
+  };
 }
 
 /** For a storage with a thread. Its pauses between pieces end at once, and no other timer fires. */

@@ -1,7 +1,6 @@
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { type ChangeRecord, replacesRecord } from "../../../core/kv/history/change-record.ts";
 import { eventsFollowing, ROW_HEADER_BYTES } from "../../../core/kv/history/event-layout.ts";
-import { firstChangeFrom } from "../../../core/kv/history/revision-at.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
 import {
@@ -36,6 +35,8 @@ export class ReplacedRecords {
   readonly #isSpaceLow: boolean;
   /** The last change trimmed from the history for each key. */
   readonly #leaving = new Map<string, ChangeRecord>();
+  /** The results of `#revisionNeedsNoRecord`. */
+  readonly #checkedRevisions = new Map<number, boolean>();
   #written: ReadonlyMap<string, ChangeRecord> | undefined;
 
   /** `stored` is the state before the commit. `changes` and `meta` are those of its flush. */
@@ -65,11 +66,7 @@ export class ReplacedRecords {
     const head = this.#stored.head(key);
     if (head !== undefined) return head.modRevision > compacted;
     const deleted = this.#stored.tombstone(key) ?? 0;
-    // Finding the key within its revision would take a scan. The step of a range delete is uniform, so any change will do.
-    return (
-      deleted > compacted &&
-      !(this.#isSpaceLow && this.#needsNoRecord(firstChangeFrom(this.#stored, deleted)))
-    );
+    return deleted > compacted && !(this.#isSpaceLow && this.#revisionNeedsNoRecord(deleted));
   }
 
   /** Call once, after the trim. The records are views of the changes. */
@@ -130,9 +127,21 @@ export class ReplacedRecords {
    * A range delete can be compacted before its last step. No read can reach the values that it removes afterward, and
    * only a lagging watch could report them. Copying them would use up the space that the compaction was meant to free.
    */
-  #needsNoRecord(change: ChangeRecord | undefined): boolean {
-    const revision = change?.effectiveRevision;
-    return this.#isSpaceLow && revision !== undefined && revision <= this.#meta.compacted;
+  #needsNoRecord({ effectiveRevision }: ChangeRecord): boolean {
+    return this.#isSpaceLow && effectiveRevision !== undefined && effectiveRevision <= this.#meta.compacted;
+  }
+
+  /** Checks every change of a stored revision, because an expiry can remove doomed keys together with others. */
+  #revisionNeedsNoRecord(revision: number): boolean {
+    let needsNone = this.#checkedRevisions.get(revision);
+    if (needsNone !== undefined) return needsNone;
+    needsNone = true;
+    for (const row of this.#stored.eventRows(revision)) {
+      needsNone = row.events.every((change) => change.revision !== revision || this.#needsNoRecord(change));
+      if (!needsNone || row.revision > revision) break;
+    }
+    this.#checkedRevisions.set(revision, needsNone);
+    return needsNone;
   }
 }
 

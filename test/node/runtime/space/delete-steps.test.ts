@@ -5,7 +5,7 @@ import { bytesOfStep } from "../../../../src/node/runtime/space/delete-steps.ts"
 import { PAGE_FACTOR, RESERVE_BYTES } from "../../../../src/node/runtime/space/room.ts";
 import { text } from "../../../framework/fixtures/test-state.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
-import { clearFrom, put, setUp } from "../../../framework/storage/disk-machine.ts";
+import { clearPrefix, put, setUp } from "../../../framework/storage/disk-machine.ts";
 
 const KEYS = 1000;
 const STEP_KEYS = 50;
@@ -65,14 +65,14 @@ t.test("a range delete takes shorter steps only if its first would not fit", asy
 
 t.test("the estimate for a step covers what deleting the longest keys takes on a real disk", async (t) => {
   const { storage, state, write } = await setUp(t, undefined, CLUSTER_LATEST);
-  const key = (index: number) => text(`${(index * 7919) % KEYS}`.padEnd(KEY_BYTES_MAX, "-"));
+  const key = (index: number) => text(`k${(index * 7919) % KEYS}`.padEnd(KEY_BYTES_MAX, "-"));
   const puts = Array.from({ length: KEYS }, (_, index) => ({ ...put(index, 1), key: key(index) }));
   for (let at = 0; at < KEYS; at += 250) await write(...puts.slice(at, at + 250));
-  await write(clearFrom("0", KEYS / 2));
+  await write(clearPrefix("k", KEYS / 2));
   const fileBytes = () => state.bytes() + (state.space?.spareBytes ?? 0);
   const before = fileBytes();
   await write();
-  t.same([...state.heads(text("0"), undefined)], []);
+  t.same([...state.heads(text("k"), undefined)], []);
   t.ok(fileBytes() - before < 2 * PAGE_FACTOR * bytesOfStep(KEYS / 2, (KEYS / 2) * KEY_BYTES_MAX));
   await storage.close();
 });

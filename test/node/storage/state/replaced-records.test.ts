@@ -9,7 +9,7 @@ import { ReplacedDrop } from "../../../../src/node/storage/state/replaced-drop.t
 import { del, text } from "../../../framework/fixtures/test-state.ts";
 import {
   afterEachPiece,
-  clearFrom,
+  clearPrefix,
   newStorage,
   put,
   setUp,
@@ -20,6 +20,12 @@ import { comparable, record } from "../../../framework/storage/storage-fixture.t
 
 const KEYS = Array.from({ length: 80 }, (_, key) => key);
 const NO_COPIES = { copyBytes: 0, trimBytes: 2 ** 40, isLow: false };
+
+/** A reserve that the disk is below, but that leaves a trim room to move values. */
+function reserveAbove(path: string): number {
+  const { bavail, bsize } = statfsSync(path);
+  return 2 * bavail * bsize;
+}
 
 /** Every tenth value is large. All have left the history, and one slot has replaced them. */
 async function withOldKeysReplaced({ storage }: Awaited<ReturnType<typeof newStorage>>): Promise<PastStore> {
@@ -70,10 +76,9 @@ t.test("a low disk keeps no values for the later steps of a range delete that is
   ] as const) {
     const { path, storage, state, write } = await setUp(t, undefined, CLUSTER_LATEST);
     await write(...KEYS.map((key) => put(key, 500)));
-    await write(clearFrom("k", STEP_KEYS));
+    await write(clearPrefix("k", STEP_KEYS));
     await write();
-    const { bavail, bsize } = statfsSync(path);
-    state.setReserve?.(isLow ? 2 * bavail * bsize : 0);
+    state.setReserve?.(isLow ? reserveAbove(path) : 0);
     await write({ kind: "compact", revision: compacted });
     await write();
     await write();
@@ -83,6 +88,23 @@ t.test("a low disk keeps no values for the later steps of a range delete that is
     await storage.close();
   }
 });
+
+t.test(
+  "a low disk keeps the value of another key that a lease removes together with a doomed one",
+  async (t) => {
+    const { path, storage, state, write } = await setUp(t, undefined, CLUSTER_LATEST);
+    const leased = (key: string) =>
+      ({ ...put(0, 500), key: text(key), lifetime: { kind: "lease", leaseId: 7 } }) as const;
+    await write({ kind: "lease-grant", leaseId: 7, ttlMs: 100_000 });
+    await write(...KEYS.map((key) => put(key, 500)), leased("k99"), leased("other"));
+    await write(clearPrefix("k", 20), { kind: "lease-revoke", leaseId: 7 });
+    state.setReserve?.(reserveAbove(path));
+    await write({ kind: "compact", revision: state.mark.machine.revision - 1 });
+    t.equal(state.tombstone(text("k99")), state.tombstone(text("other")));
+    t.equal([...state.replaced(text("other"))].length, 1);
+    await storage.close();
+  },
+);
 
 t.test(
   "a drop takes only what the oldest revision has replaced, and a read of that is refused",
