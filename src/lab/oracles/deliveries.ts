@@ -41,7 +41,7 @@ export interface DeliveriesOptions {
 
 /**
  * Checks the transport's delivery guarantees: no message arrives more often than it was sent (I38), no acknowledged
- * message is lost, and every message arrives if its link stays up.
+ * message is lost, no malformed packet is sent, and every message arrives if its link stays up.
  */
 export class Deliveries {
   readonly #options: DeliveriesOptions;
@@ -72,7 +72,15 @@ export class Deliveries {
           const sent = this.#onSent(line.ways.there, payload);
           if (about === undefined) line.awaited.push(sent);
         },
-        afterTick: (service) => this.#demandAcknowledged(service, own, lines),
+        afterTick: (service) => {
+          this.#demandAcknowledged(service, own, lines);
+          // A garbled packet fails its tag first. The link would recover from a sender's mistake by breaking, unnoticed.
+          demand(
+            !service.drops().has("packet_malformed"),
+            "every packet is well formed",
+            () => `${own} has rejected one`,
+          );
+        },
       })(options, deps);
     };
   }

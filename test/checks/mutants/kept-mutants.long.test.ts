@@ -11,6 +11,7 @@ const KEPT = [
   { mutant: "list-joins-current-pages", seed: 5, rule: /^I22 / },
   { mutant: "watches-evict-bookmarks", seed: 23, rule: /^I42 every poll/ },
   { mutant: "group-stamps-with-any-clock", seed: 81, rule: /^I25 nothing expires early/, hasShards: true },
+  { mutant: "stale-history-continues-anywhere", seed: 13, rule: /^a history has no gaps/, hasShards: true },
   { mutant: "recovery-outruns-restore", seed: 12, rule: /^revisions rise across a restore/, hasShards: true },
 ];
 

@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import * as freshness from "../../../src/client/arguments/freshness.ts";
 import { Directory } from "../../../src/client/calls/directory.ts";
 import { executorOf } from "../../../src/client/calls/target.ts";
 import { present } from "../../../src/core/base/assert.ts";
@@ -222,6 +223,14 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
         const page = make(epoch, cursor);
         return page && { ...page, release: page.release && { ...page.release, timeMs: 0 } };
       });
+    },
+  },
+  {
+    name: "stale-history-continues-anywhere",
+    breaks: "a later page of a stale history may come from a replica that lacks the earlier page",
+    detectors: [SHARD_SWARM],
+    apply() {
+      override(freshness, "continuedFrom", () => (options) => options);
     },
   },
   {

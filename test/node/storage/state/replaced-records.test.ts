@@ -99,7 +99,7 @@ t.test(
     await write(...KEYS.map((key) => put(key, 500)), leased("k99"), leased("other"));
     await write(clearPrefix("k", 20), { kind: "lease-revoke", leaseId: 7 });
     state.setReserve?.(reserveAbove(path));
-    await write({ kind: "compact", revision: state.mark.machine.revision - 1 });
+    await write({ kind: "compact", revision: (state.tombstone(text("other")) ?? 0) - 1 });
     t.equal(state.tombstone(text("k99")), state.tombstone(text("other")));
     t.equal([...state.replaced(text("other"))].length, 1);
     await storage.close();
