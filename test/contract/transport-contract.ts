@@ -43,6 +43,19 @@ export function transportContract(t: Test, open: TransportFactory): void {
     );
   }
 
+  for (const seed of SEEDS) {
+    t.test(`seed ${seed}: a backlog arrives exactly once while the packets grow`, async (t) => {
+      const world = new LossyWorld(seed, open);
+      world.faults = { loss: 0.02, duplicate: 0.02, delayMs: [1, 3] };
+      const { a, b } = world.pair({ unfragmentedBytes: () => 8972 });
+      const sizes = Array.from({ length: 800 }, () => 4 + world.random.below(10_000));
+      for (const [index, size] of sizes.entries()) a.endpoint.sendMessage(a.link, numbered(index, size));
+      world.runUntil(() => b.payloads.length >= sizes.length, 10_000);
+      assertExactlyOnce(t, b, sizes);
+      t.notOk(b.endpoint.drops().has("packet_malformed"));
+    });
+  }
+
   for (const loss of [0, 0.1, 0.3]) {
     t.test(`1 MiB goes through with ${loss * 100} % loss`, async (t) => {
       const world = new LossyWorld(7, open);
