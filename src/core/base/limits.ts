@@ -144,8 +144,8 @@ export const FLUSH_BYTES_MAX = 8 * MIB;
  */
 export const OVERLAY_BYTES_MAX = 64 * MIB;
 
-/** Trims and range deletes leave this fraction of the disk reserve free. With much less, a node stores no entry, not even a delete. */
-export const UNTOUCHED_PART = 1 / 3;
+/** Trims and range deletes leave the disk reserve divided by this free. With much less, a node stores no entry, not even a delete. */
+export const UNTOUCHED_DIVISOR = 3;
 
 /** Minimum interval between timeout checks. All intervals below are multiples of it. */
 export const TICK_MS = 10;

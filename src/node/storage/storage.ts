@@ -134,7 +134,7 @@ export interface StateStorage extends AppliedState {
   trim?(done: () => void): boolean;
   /** Once all earlier changes are compacted, flushes and trims remove the records that this revision has replaced. */
   dropReplaced?(revision: number): void;
-  /** Sets the disk reserve, of which trims leave `UNTOUCHED_PART` free. */
+  /** Sets the disk reserve. Trims leave part of it free; see `UNTOUCHED_DIVISOR`. */
   setReserve?(bytes: number): void;
   /** The fraction of the current flush that is on disk, from 0 to 1, if known. */
   readonly flushedPart?: number;

@@ -1,6 +1,6 @@
 import { type Failure, failure } from "../../../core/base/errors.ts";
 import type { GroupId } from "../../../core/base/ids.ts";
-import { UNTOUCHED_PART } from "../../../core/base/limits.ts";
+import { UNTOUCHED_DIVISOR } from "../../../core/base/limits.ts";
 import type { Clock, DiskSpace } from "../../../core/base/seams.ts";
 import type { QuorumSpace } from "../../../core/paxos/fitness.ts";
 import type { Alarms } from "../health/alarms.ts";
@@ -170,7 +170,7 @@ export class Space {
 
   /** Whether a delete that counts as a command of this size leaves the space that a compaction needs. */
   fitsDelete(group: GroupId, bytes: number): boolean {
-    return this.#leftBytes(group) - storedBytesOf(bytes) >= UNTOUCHED_PART * this.reserveBytes;
+    return this.#leftBytes(group) - storedBytesOf(bytes) >= this.reserveBytes / UNTOUCHED_DIVISOR;
   }
 
   /** Whether a delete that counts as a command of this size leaves most of the free space, however little that is. */

@@ -1,6 +1,6 @@
 import { assert } from "../../../core/base/assert.ts";
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
-import { FLUSH_ROWS_MAX, KEY_BYTES_MAX, UNTOUCHED_PART } from "../../../core/base/limits.ts";
+import { FLUSH_ROWS_MAX, KEY_BYTES_MAX, UNTOUCHED_DIVISOR } from "../../../core/base/limits.ts";
 import { NO_CHANGES } from "../../../core/kv/memtable/packed-rows.ts";
 import { releaseBlocks } from "../../../core/kv/memtable/spare-blocks.ts";
 import { detached, type GroupDeps } from "../deps.ts";
@@ -69,6 +69,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   /** The space that the last trim needed; see `HistoryTrim.neededBytes`. */
   #neededBytes = 0;
   #reserveBytes = 0;
+  /** See `FlushSpace.isLow`. */
+  #isLow = false;
   /** The file's free pages when it last grew. They may be unusable, since large values need contiguous pages. */
   #uselessBytes = 0;
   /** Resolves once the last commit is visible to readers. */
@@ -330,12 +332,15 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     const { disk, environment } = this.#parts;
     const [unusedBytes, spareBytes] = [disk.freeBytes(environment.options.path), this.#spareBytes()];
     const usableBytes = unusedBytes + Math.max(0, spareBytes - this.#uselessBytes);
+    // Copies that only some members make would leave them less space than the leader, which paces a range delete.
+    const staysLow = this.#isLow && (this.mark.machine.clearings ?? []).length > 0;
+    this.#isLow = staysLow || usableBytes < this.#reserveBytes;
     return {
       // A replaced record is stored twice until its flush completes. The flush's own rows and the log need space too.
       copyBytes: (unusedBytes + spareBytes) * COPIED_PART_MAX,
       // A trim is not urgent, so it uses only space that is definitely free and not otherwise needed.
-      trimBytes: Math.max(0, usableBytes - this.#reserveBytes * UNTOUCHED_PART) * COPIED_PART_MAX,
-      isLow: usableBytes < this.#reserveBytes,
+      trimBytes: Math.max(0, usableBytes - this.#reserveBytes / UNTOUCHED_DIVISOR) * COPIED_PART_MAX,
+      isLow: this.#isLow,
     };
   }
 

@@ -69,22 +69,27 @@ t.test("a disk without space for the copies takes the deletes, and reads of them
 
 t.test("a low disk keeps no values for the later steps of a range delete that is compacted", async (t) => {
   const [DELETE, STEP_KEYS] = [KEYS.length + 1, 20];
-  for (const [isLow, compacted, expected] of [
-    [true, DELETE, 0],
-    [false, DELETE, KEYS.length - STEP_KEYS],
-    [true, DELETE - 1, KEYS.length],
+  for (const [lowPhase, compacted, expected] of [
+    ["compaction", DELETE, 0],
+    ["first steps", DELETE, 0],
+    ["puts", DELETE, KEYS.length - STEP_KEYS],
+    ["none", DELETE, KEYS.length - STEP_KEYS],
+    ["compaction", DELETE - 1, KEYS.length],
   ] as const) {
     const { path, storage, state, write } = await setUp(t, undefined, CLUSTER_LATEST);
+    const begin = (phase: string) => state.setReserve?.(phase === lowPhase ? reserveAbove(path) : 0);
+    begin("puts");
     await write(...KEYS.map((key) => put(key, 500)));
+    begin("first steps");
     await write(clearPrefix("k", STEP_KEYS));
     await write();
-    state.setReserve?.(isLow ? reserveAbove(path) : 0);
+    begin("compaction");
     await write({ kind: "compact", revision: compacted });
     await write();
     await write();
     t.same([...state.heads(text("k"), undefined)], []);
     const kept = KEYS.filter((key) => [...state.replaced(text(`k${key}`))].length > 0);
-    t.equal(kept.length, expected);
+    t.equal(kept.length, expected, `low during ${lowPhase}, compacted to ${compacted}`);
     await storage.close();
   }
 });
