@@ -21,7 +21,7 @@ export interface LateWatch {
   key: Uint8Array | undefined;
   /** The revision at which any of its shards left this group, or infinity. */
   readonly until: number;
-  /** Set while no pass can advance the watch: it is at an event in its interval, or at a revision too large for a pass. */
+  /** Set while no pass can advance the watch: it is at an event in its interval, at `until`, or at a revision too large for a pass. */
   isTouched: boolean;
 }
 
@@ -58,9 +58,8 @@ export function skipUntouched(watches: Set<LateWatch>, reader: EventReader, boun
   }
   for (const watch of untouched) {
     stopAt(end, watch);
-    if (end > reader.revision) continue;
-    if (watch.page.revision === first) watch.isTouched = true;
-    else if (watches.delete(watch)) watches.add(watch);
+    if (watch.page.revision === first && first <= reader.revision) watch.isTouched = true;
+    else if (end <= reader.revision && watches.delete(watch)) watches.add(watch);
   }
   return Math.min(cost, bounds.sharedScanEvents.max);
 }

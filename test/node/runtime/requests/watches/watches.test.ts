@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import t from "tap";
-import { BOUNDS } from "../../../../../src/core/base/bounds.ts";
+import { BOUNDS, Bound } from "../../../../../src/core/base/bounds.ts";
 import { prefixEnd } from "../../../../../src/core/base/bytes.ts";
 import { NOBODY, nodeId, ROOT_GROUP, type Slot, slot } from "../../../../../src/core/base/ids.ts";
 import type { WorkBudget } from "../../../../../src/core/kv/history/work-budget.ts";
@@ -30,7 +30,7 @@ class Bench {
   readonly hub: Watches;
   #lastId = 0;
 
-  constructor(log?: (log: EventLog) => void) {
+  constructor(log?: (log: EventLog) => void, bounds = BOUNDS) {
     log?.(this.log);
     this.hub = new Watches(
       fakeContext({
@@ -43,6 +43,7 @@ class Bench {
           refuse: ({ id }, reason) => void this.answers.set(id, { kind: "failure", failure: reason }),
         },
         consensus: this,
+        bounds,
       }),
     );
   }
@@ -460,6 +461,22 @@ t.test("a history that is too costly to follow is tried once, and does not slow 
 });
 
 /** Deletes this many keys under `a/` at one revision, and then the key `z`. */
+t.test(
+  "watches of shards that have left are answered, although a shared pass takes the budget",
+  async (t) => {
+    const bench = new Bench(undefined, { ...BOUNDS, watchWorkPerIteration: new Bound(2) });
+    const scope = { prefix: text("u/"), shards: 1n };
+    for (const key of "abcdef") bench.log.change(key);
+    bench.shards.transfer({ ...scope, isArrival: false, revision: 2, skipped: 0 }, 0);
+    const watches = [1, 2].map(() => bench.watch({ ...prefix("u/"), scope, from: 1 }));
+    for (let iteration = 0; iteration < 10; iteration++) bench.hub.run(0);
+    t.same(
+      watches.map(({ id }) => bench.told(id)),
+      [">2", ">2"],
+    );
+  },
+);
+
 function deleteMany(log: EventLog, count: number): void {
   const revision = ++log.revision;
   const keys = [...Array.from({ length: count }, (_, index) => `a/${index}`), "z"];
