@@ -127,10 +127,11 @@ export class SpreadWatch {
     this.#endPage();
     const lanes =
       this.#unfinished === undefined ? this.#lanes() : new Map([["unfinished", this.#unfinished.lane]]);
-    this.#keepOnly(lanes);
+    // The other polls continue meanwhile. An idle lane advances only when its wait ends, and would fall out of the history.
+    if (this.#unfinished === undefined) this.#keepOnly(lanes);
     for (const [name, lane] of lanes)
       if (!this.#polls.has(name) && !this.#signal.aborted) this.#polls.set(name, this.#poll(lane, waitMs));
-    const { lane, outcome } = (await this.#answered()) ?? {};
+    const { lane, outcome } = (await this.#answered(lanes)) ?? {};
     if (lane === undefined || outcome === undefined) return undefined;
     if ("error" in outcome) return this.#onError(lane, outcome.error);
     const { events: items, next, skip } = outcome.page;
@@ -205,11 +206,11 @@ export class SpreadWatch {
     return poll;
   }
 
-  /** Returns the first completed poll, or undefined if the watch was closed. */
-  async #answered(): Promise<LanePoll | undefined> {
+  /** Returns the first completed poll of these lanes, or undefined if the watch was closed. */
+  async #answered(lanes: ReadonlyMap<string, Lane>): Promise<LanePoll | undefined> {
     while (this.#polls.size > 0) {
       for (const [name, poll] of this.#polls)
-        if (poll.outcome !== undefined && this.#polls.delete(name)) return poll;
+        if (lanes.has(name) && poll.outcome !== undefined && this.#polls.delete(name)) return poll;
       await new Promise<void>((resolve) => {
         this.#onOutcome = resolve;
       });

@@ -5,7 +5,7 @@ import { type GroupId, ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import { PAST_MOVES_MAX } from "../../../src/core/base/limits.ts";
 import { EMPTY_MAP, type ShardMap } from "../../../src/core/kv/shards/map.ts";
 import { ALL_SHARDS, shardBit, shardOf } from "../../../src/core/kv/shards/shard.ts";
-import { LINEARIZABLE } from "../../../src/core/wire/request-messages.ts";
+import { LINEARIZABLE, type WatchRequest } from "../../../src/core/wire/request-messages.ts";
 import { text } from "../../framework/fixtures/test-state.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 
@@ -153,3 +153,48 @@ t.test("changes in other keys do not hide that a watch has lost some shards", as
   }
   await t.rejects(ended(read()), { name: "KvdError", failure: { code: "compacted" } });
 });
+
+t.test(
+  "idle keys advance between the revisions of other keys, even if those take several pages",
+  async (t) => {
+    const { cluster, ended } = virtualCluster(1);
+    const host = cluster.newHost("watcher");
+    host.start(() => undefined);
+    const [busy, idle] = [text("t"), text("u")];
+    const position = [
+      { start: busy, end: idle, from: 100 },
+      { start: idle, end: text("v"), from: 20 },
+    ];
+    const watch = new SpreadWatch(
+      {
+        start: busy,
+        end: text("v"),
+        from: 0,
+        position,
+        previous: false,
+        progress: false,
+        consistency: LINEARIZABLE,
+        timeoutMs: 3000,
+      },
+      {
+        map: EMPTY_MAP,
+        timers: cluster.seams(host).timers,
+        async ask(_target, question) {
+          const { from, skip, waitMs } = question as WatchRequest;
+          const isIdle = from < 100;
+          // The idle wait ends in the middle of a revision.
+          await host.sleep(isIdle ? waitMs : 3000);
+          if (isIdle) return { body: { events: [], next: from + 1, skip: 0 } } as never;
+          const events = [{ key: text(`t${skip}`), revision: from }];
+          return { body: { events, next: from + skip, skip: 1 - skip } } as never;
+        },
+      },
+      { from: 0, signal: new AbortController().signal },
+    );
+    const pages: string[] = [];
+    for (let page = 0; page < 3; page++)
+      pages.push((await ended(watch.next())).map(({ kind, revision }) => `${kind} ${revision}`).join());
+    t.same(pages, ["progress 99", "delete 100,delete 100", "progress 20"]);
+    t.equal(watch.nextRevisionOf(idle), 21);
+  },
+);
