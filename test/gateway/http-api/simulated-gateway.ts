@@ -1,4 +1,5 @@
 import type { Test } from "tap";
+import type { Client } from "../../../src/client/client.ts";
 import { Intake } from "../../../src/core/admission/intake.ts";
 import type { Authenticate } from "../../../src/gateway/http-api/access/access.ts";
 import { acceptAnonymous } from "../../../src/gateway/http-api/access/access.ts";
@@ -29,6 +30,8 @@ export interface Simulated {
   readonly world: World;
   readonly nodes: readonly FakeNode[];
   readonly gateway: HttpServer;
+  /** The gateway's client. */
+  readonly client: Client;
   /** The gateway's internal errors. Any of them fails the test. */
   readonly faults: readonly unknown[];
 }
@@ -82,5 +85,5 @@ export function simulatedGateway(t: Test, authenticate: Authenticate = acceptAno
     if (undocumented !== undefined) t.fail(`not in the OpenAPI document: ${undocumented}`);
     return { status: statusCode, headers: told, text, bytes: rawPayload, json };
   };
-  return { ask, world, nodes: world.nodes, gateway, faults };
+  return { ask, world, nodes: world.nodes, gateway, client, faults };
 }

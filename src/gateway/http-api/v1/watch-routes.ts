@@ -1,7 +1,7 @@
 import type { WatchOptions } from "../../../client/options.ts";
 import { Watch } from "../../../client/watches/watch.ts";
 import type { Bounds } from "../../../core/base/bounds.ts";
-import type { KvdError } from "../../../core/base/errors.ts";
+import { KvdError } from "../../../core/base/errors.ts";
 import type { Timer, Timers } from "../../../core/base/seams.ts";
 import { plainJson } from "../http/answer.ts";
 import { AT, atOf, TIMEOUT } from "../http/common-parameters.ts";
@@ -163,6 +163,9 @@ async function polled(
       lingers = whole > 0;
       deadline.closeIfDue();
     }
+  } catch (error) {
+    // An answer that is due is not lost because a group that it waited for is down.
+    if (!deadline.isDue || !(error instanceof KvdError && error.failure.retryable)) throw error;
   } finally {
     deadline.cancel();
   }
@@ -194,8 +197,13 @@ class PollDeadline {
     this.#start(waitMs);
   }
 
+  /** Whether the deadline has passed, and the last revision is complete. */
+  get isDue(): boolean {
+    return this.#phase !== "waiting" && !Watch.isMidRevision(this.#watch);
+  }
+
   closeIfDue(): void {
-    if (this.#phase === "waiting" || Watch.isMidRevision(this.#watch)) return;
+    if (!this.isDue) return;
     if (this.#phase === "overdue" || !Watch.awaitsFirstPages(this.#watch)) this.#watch.close();
   }
 

@@ -1,6 +1,11 @@
 import t from "tap";
-import { compacted } from "../../../../src/core/base/errors.ts";
+import { Watch } from "../../../../src/client/watches/watch.ts";
+import { compacted, failure, KvdError } from "../../../../src/core/base/errors.ts";
+import { pause } from "../../../../src/core/calls/pause.ts";
+import { EMPTY_MAP } from "../../../../src/core/kv/shards/map.ts";
+import { LINEARIZABLE, type WatchRequest } from "../../../../src/core/wire/request-messages.ts";
 import { WATCH_ROUTE } from "../../../../src/gateway/http-api/v1/watch-routes.ts";
+import { text as bytes } from "../../../framework/fixtures/test-state.ts";
 import type { Ask, Simulated } from "../simulated-gateway.ts";
 import { simulatedGateway } from "../simulated-gateway.ts";
 
@@ -93,6 +98,32 @@ t.test("a poll delivers a revision of several pages, however short its wait", as
       { events: { length: 2700 }, next: 5 },
       wait,
     );
+});
+
+t.test("a poll that is due outlasts the outage of another group, but not a loss of changes", async (t) => {
+  const down = failure("timeout", "not_applied", "the group is down");
+  for (const [reason, keys, expected] of [
+    [down, ["t1"], { status: 200, json: { events: [{ key: "t1" }], cursor: "c74..sg-b_75..sg-5" } }],
+    [down, [], { json: { code: "timeout" } }],
+    [compacted(5, 8), ["t1"], { status: 410 }],
+  ] as const) {
+    const { ask, client, world } = simulatedGateway(t);
+    const position = [
+      { start: bytes("t"), end: bytes("u"), from: 10 },
+      { start: bytes("u"), end: bytes("v"), from: 5 },
+    ];
+    const events = keys.map((key) => ({ key: bytes(key), revision: 10, previousRevision: 9 }));
+    const poll = async (_target: unknown, { from, waitMs }: WatchRequest) => {
+      await pause(world, from === 5 ? 500 : waitMs);
+      if (from === 5) throw new KvdError(reason);
+      return { body: { events: from === 10 ? events : [], next: 11, skip: 0 } };
+    };
+    const source = { map: EMPTY_MAP, timers: world, ask: poll as never };
+    const plan = { start: bytes("t"), end: bytes("v"), from: 0, position, previous: false, progress: true };
+    client.watch = ({ onOutage } = {}) =>
+      new Watch({ ...plan, onOutage, consistency: LINEARIZABLE, timeoutMs: 500 }, source, () => undefined);
+    t.match(await ask("GET /v1/watch?start=t&end=v"), expected, `${reason.code} with ${keys.length} changes`);
+  }
 });
 
 t.test("a position that the cluster has not reached is reset, unless the client chose it", async (t) => {
