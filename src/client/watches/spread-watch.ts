@@ -127,7 +127,7 @@ export class SpreadWatch {
     this.#endPage();
     const lanes =
       this.#unfinished === undefined ? this.#lanes() : new Map([["unfinished", this.#unfinished.lane]]);
-    // The other polls continue meanwhile. An idle lane advances only when its wait ends, and would fall out of the history.
+    // The other polls outlast an unfinished revision. An idle lane whose poll is always canceled would fall out of the history.
     if (this.#unfinished === undefined) this.#keepOnly(lanes);
     for (const [name, lane] of lanes)
       if (!this.#polls.has(name) && !this.#signal.aborted) this.#polls.set(name, this.#poll(lane, waitMs));

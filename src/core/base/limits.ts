@@ -144,7 +144,7 @@ export const FLUSH_BYTES_MAX = 8 * MIB;
  */
 export const OVERLAY_BYTES_MAX = 64 * MIB;
 
-/** Trims and range deletes leave the disk reserve divided by this free. With much less, a node stores no entry, not even a delete. */
+/** Trims and range deletes leave `reserve / UNTOUCHED_DIVISOR` bytes free. With much less, a node stores no entry, not even a delete. */
 export const UNTOUCHED_DIVISOR = 3;
 
 /** Minimum interval between timeout checks. All intervals below are multiples of it. */

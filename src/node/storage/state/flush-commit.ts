@@ -32,7 +32,7 @@ export interface FlushSpace {
   readonly copyBytes: number;
   /** See `HistoryTrim.step`. */
   readonly trimBytes: number;
-  /** Whether less than the reserve is free, or was during the range delete in progress. */
+  /** Whether less than the reserve is free. Once set, it stays set while a range delete is unfinished. */
   readonly isLow: boolean;
 }
 

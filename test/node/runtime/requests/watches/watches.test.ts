@@ -460,7 +460,6 @@ t.test("a history that is too costly to follow is tried once, and does not slow 
   t.same([bench.told(id), lookups().length], ["a@2001 a@2002 >2003", 1]);
 });
 
-/** Deletes this many keys under `a/` at one revision, and then the key `z`. */
 t.test(
   "watches of shards that have left are answered, although a shared pass takes the budget",
   async (t) => {
@@ -477,6 +476,7 @@ t.test(
   },
 );
 
+/** Deletes this many keys under `a/` at one revision, and then the key `z`. */
 function deleteMany(log: EventLog, count: number): void {
   const revision = ++log.revision;
   const keys = [...Array.from({ length: count }, (_, index) => `a/${index}`), "z"];
