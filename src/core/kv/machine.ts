@@ -119,7 +119,7 @@ export class Machine {
     this.#expiries = new Expiries(recovered);
     this.#principals = new Principals(recovered.principals());
     this.#audit = new AuditTrail(recovered.audit());
-    this.#sideLog = new SideLog(recovered.side(), recovered.meta.compacted);
+    this.#sideLog = new SideLog(recovered.side(), recovered.meta.compacted, group !== ROOT_GROUP);
     this.#timeMs = recovered.meta.timeMs;
     this.#stampBallot = recovered.meta.stampBallot;
     this.#revision = recovered.meta.revision;

@@ -88,7 +88,11 @@ export class SideLog {
   #rows: SideRow[] = [];
 
   /** `recovered` is sorted by id. */
-  constructor(recovered: Iterable<{ readonly id: number; readonly body: Uint8Array }>, compacted: number) {
+  constructor(
+    recovered: Iterable<{ readonly id: number; readonly body: Uint8Array }>,
+    compacted: number,
+    isShardGroup = false,
+  ) {
     const marks: SlotEnd[] = [];
     for (const { id, body } of recovered) {
       this.#newest = id;
@@ -103,6 +107,9 @@ export class SideLog {
       this.#entries.set(id, { revision: entry.revision, body: copyBytes(body) });
       if (entry.change.kind === "mark") marks.push(entry);
     }
+    // A shard group may be newer than a running backup, whose first mark there held all earlier changes.
+    const [first] = marks;
+    if (isShardGroup && compacted === 0 && first !== undefined) marks.unshift({ ...first, revision: 0 });
     this.holds = new BackupHolds(marks, compacted);
   }
 

@@ -22,6 +22,9 @@ export class HistoryHolds {
   /** Call before choosing a backup cycle's end position. A restarted node recovers the hold from these marks. */
   async begin(map: ShardMap | undefined): Promise<CycleStart> {
     const groups = [ROOT_GROUP, ...(map?.groups ?? []).filter(({ isLost }) => !isLost).map(({ id }) => id)];
+    // Nothing of a new group is saved yet. Its hold must be renewed too, if cycles are slow or fail.
+    const unsaved = groups.map((group) => [group, 0] as const);
+    this.#saved = { ...this.#saved, revisions: new Map([...unsaved, ...this.#saved.revisions]) };
     const revisions = new Map<GroupId, number>();
     await Promise.all(
       groups.map(async (group) => {

@@ -1,7 +1,10 @@
 import t from "tap";
+import { HOLD_MS, HOLD_RENEWAL_MS } from "../../../../src/core/kv/backup-holds.ts";
 import { Volume } from "../../../../src/lab/disk/volume.ts";
+import { needsOf } from "../../../../src/node/runtime/requests/writes/retention.ts";
 import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
 import { Cycles } from "../../../../src/tools/backup/run/cycles.ts";
+import { HistoryHolds } from "../../../../src/tools/backup/run/history-holds.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 import { TrialDisk } from "../../../framework/storage/trial-disk.ts";
 
@@ -62,6 +65,34 @@ t.test("a restart keeps the changes that came during the last cycle", async (t) 
   t.equal(await compactAll(), saved);
   await run();
   t.same(notes, []);
+});
+
+t.test("a new shard group keeps its whole history until a cycle is saved", async (t) => {
+  for (const trouble of ["restart", "failing cycles"]) {
+    const { cluster, client, ended, node, backup, put } = backedUp(1);
+    const holds = new HistoryHolds((await backup(1)).context);
+    const begin = () => ended(client.shards.view().then(({ map }) => holds.begin(map)));
+    const heldAbove = () => needsOf(node(1).groups[1]!.context).backups;
+    await ended(holds.release(await begin()));
+    await ended(client.shards.spread("u/", 1).then(() => client.shards.settled()));
+    const revision = await put("u/1");
+    await begin();
+    if (trouble === "restart") {
+      await cluster.runFor(8000);
+      node(1).kill();
+      node(1).start();
+      await ended(client.get("u/1", { timeoutMs: 30_000 }));
+    } else
+      for (let ms = 0; ms <= HOLD_MS; ms += HOLD_RENEWAL_MS) {
+        await cluster.runFor(HOLD_RENEWAL_MS);
+        await ended(holds.renew());
+        await begin();
+      }
+    t.equal(heldAbove(), 0, trouble);
+    await ended(holds.release(await begin()));
+    await cluster.runFor(trouble === "restart" ? HOLD_MS : 0);
+    t.ok(heldAbove() >= revision, `the hold ends after ${trouble}`);
+  }
 });
 
 t.test("a backup that makes its first copy holds the changes that follow", async (t) => {
