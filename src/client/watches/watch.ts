@@ -3,7 +3,7 @@ import { type Failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { throughOutages } from "../../core/calls/outages.ts";
 import { keyText, textBytes } from "../../core/kv/key-text.ts";
-import type { WatchEvent } from "../replies.ts";
+import type { KeyChange, WatchEvent } from "../replies.ts";
 import { type Listing, listLanes } from "./listing.ts";
 import { SpreadWatch } from "./spread-watch.ts";
 import type { WatchPlan, WatchSource } from "./watch-poll.ts";
@@ -71,6 +71,11 @@ export class Watch implements AsyncIterable<WatchEvent> {
   /** Internal: whether some revision has been reported only in part. */
   static isMidRevision(watch: Watch): boolean {
     return watch.#partial.size > 0;
+  }
+
+  /** Internal: whether the cursor of a sharded watch is past this change. */
+  static hasPassed(watch: Watch, { key, revision }: KeyChange): boolean {
+    return (watch.#spread?.nextRevisionOf(key) ?? 0) > revision;
   }
 
   /** Internal: names the keys and the group of the last event's page, if there is a cursor. Equal names have the same changes. */

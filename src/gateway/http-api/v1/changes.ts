@@ -24,7 +24,7 @@ export const CHANGE = object({
   "lease?": orNull(COUNT),
 });
 
-type ChangeEvent = Exclude<WatchEvent, { readonly kind: "progress" }>;
+export type ChangeEvent = Exclude<WatchEvent, { readonly kind: "progress" }>;
 
 export function changeFields(change: KeyChange): Readonly<Record<string, unknown>> {
   const { kind, key, revision, previousRevision } = change;

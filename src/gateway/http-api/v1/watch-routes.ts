@@ -12,7 +12,7 @@ import { intervalOptions, keyOrInterval } from "../http/keys.ts";
 import { problemOf } from "../http/problem.ts";
 import type { Answer, Input, Plan, Route } from "../http/route.ts";
 import { COUNT, jsonContent, list, object, TEXT } from "../http/schemas.ts";
-import { CHANGE, watchedFields } from "./changes.ts";
+import { CHANGE, type ChangeEvent, watchedFields } from "./changes.ts";
 import { ENDED, eventsWithIds, type Start, startOf } from "./event-ids.ts";
 
 const EVENTS_TYPE = "text/event-stream";
@@ -147,13 +147,13 @@ async function polled(
   waitMs: number,
 ): Promise<Answer> {
   let next = await watch.started;
-  const changes: object[] = [];
+  const changes: ChangeEvent[] = [];
   const deadline = new PollDeadline(watch, timers, waitMs);
   let lingers = false;
   let whole = 0;
   try {
     for await (const { event } of eventsWithIds(watch, start, bounds)) {
-      if (event.kind !== "progress") changes.push(watchedFields(event, withPrevious));
+      if (event.kind !== "progress") changes.push(event);
       if (Watch.isMidRevision(watch)) continue;
       next = event.revision + 1;
       whole = changes.length;
@@ -164,17 +164,18 @@ async function polled(
       deadline.closeIfDue();
     }
   } catch (error) {
-    // An answer that is due is not lost because a group that it waited for is down.
-    if (!deadline.isDue || !(error instanceof KvdError && error.failure.retryable)) throw error;
+    // An answer that is ready is not lost because another group is down.
+    const isReady = whole > 0 || deadline.isDue;
+    if (!isReady || !(error instanceof KvdError && error.failure.retryable)) throw error;
   } finally {
     deadline.cancel();
   }
-  // The watch ends within a revision if the gateway process stops.
-  const events = changes.slice(0, whole);
-  return plainJson(
-    { events, ...(watch.cursor === undefined ? { next } : { cursor: watch.cursor }) },
-    NO_STORE,
-  );
+  const { cursor } = watch;
+  // The watch can end within a revision. If its keys were sharded meanwhile, the cursor may have passed some of them.
+  const events = changes
+    .filter((change, index) => index < whole || (cursor !== undefined && Watch.hasPassed(watch, change)))
+    .map((change) => watchedFields(change, withPrevious));
+  return plainJson({ events, ...(cursor === undefined ? { next } : { cursor }) }, NO_STORE);
 }
 
 /** Closes the watch of a poll at the first revision boundary after its deadline. */

@@ -1,8 +1,9 @@
-import t from "tap";
+import t, { type Test } from "tap";
 import { Watch } from "../../../../src/client/watches/watch.ts";
-import { compacted, failure, KvdError } from "../../../../src/core/base/errors.ts";
+import { compacted, type Failure, failure, KvdError } from "../../../../src/core/base/errors.ts";
 import { pause } from "../../../../src/core/calls/pause.ts";
 import { EMPTY_MAP } from "../../../../src/core/kv/shards/map.ts";
+import { ALL_SHARDS } from "../../../../src/core/kv/shards/shard.ts";
 import { LINEARIZABLE, type WatchRequest } from "../../../../src/core/wire/request-messages.ts";
 import { WATCH_ROUTE } from "../../../../src/gateway/http-api/v1/watch-routes.ts";
 import { text as bytes } from "../../../framework/fixtures/test-state.ts";
@@ -10,6 +11,16 @@ import type { Ask, Simulated } from "../simulated-gateway.ts";
 import { simulatedGateway } from "../simulated-gateway.ts";
 
 const SSE = { accept: "text/event-stream" };
+const DOWN = failure("timeout", "not_applied", "the group is down");
+const MOVED = { afterMs: 0, failure: failure("moved", "not_applied", "the keys have moved") };
+
+/** A group's answer to one request of a watch. */
+interface Page {
+  readonly afterMs: number;
+  readonly keys?: readonly string[];
+  readonly skip?: number;
+  readonly failure?: Failure;
+}
 
 async function filled(ask: Ask): Promise<void> {
   await ask("POST /kv/set?key=a&value=1");
@@ -100,31 +111,55 @@ t.test("a poll delivers a revision of several pages, however short its wait", as
     );
 });
 
-t.test("a poll that is due outlasts the outage of another group, but not a loss of changes", async (t) => {
-  const down = failure("timeout", "not_applied", "the group is down");
-  for (const [reason, keys, expected] of [
-    [down, ["t1"], { status: 200, json: { events: [{ key: "t1" }], cursor: "c74..sg-b_75..sg-5" } }],
-    [down, [], { json: { code: "timeout" } }],
-    [compacted(5, 8), ["t1"], { status: 410 }],
+/** Polls `t` to `v` from revision 10, where `u` has been sharded since. `answer` stands in for the groups. */
+function pollGroups(t: Test, wait: string, answer: (keys: string, request: WatchRequest) => Page) {
+  const { ask, client, world } = simulatedGateway(t);
+  const move = { prefix: bytes("u"), shards: ALL_SHARDS, from: 0, to: 1, releasedAt: 20, adoptedAt: 21 };
+  const poll = async (_target: unknown, request: WatchRequest) => {
+    const page = answer(Buffer.concat([request.start, request.end!]).toString(), request);
+    await pause(world, page.afterMs);
+    if (page.failure) throw new KvdError(page.failure);
+    const events = (page.keys ?? []).map((key) => ({ key: bytes(key), revision: 10, previousRevision: 9 }));
+    return { body: { events, next: page.skip ? 10 : 11, skip: page.skip ?? 0 } };
+  };
+  const source = { map: { ...EMPTY_MAP, past: [move] }, timers: world, ask: poll } as never;
+  const plan = { start: bytes("t"), end: bytes("v"), from: 10, previous: false, progress: true };
+  client.watch = ({ onOutage } = {}) =>
+    new Watch({ ...plan, onOutage, consistency: LINEARIZABLE, timeoutMs: 5000 }, source, () => undefined);
+  return ask(`GET /v1/watch?start=t&end=v&wait=${wait}`);
+}
+
+t.test("a poll with changes outlasts the outage of another group, but not a loss of changes", async (t) => {
+  const answered = { status: 200, json: { events: [{ key: "t1" }], cursor: /_75.75.sg-a$/ } };
+  for (const [reason, afterMs, keys, expected] of [
+    [DOWN, 500, ["t1"], answered],
+    [DOWN, 10, ["t1"], answered],
+    [DOWN, 500, [], { json: { code: "timeout" } }],
+    [compacted(10, 12), 500, ["t1"], { status: 410 }],
   ] as const) {
-    const { ask, client, world } = simulatedGateway(t);
-    const position = [
-      { start: bytes("t"), end: bytes("u"), from: 10 },
-      { start: bytes("u"), end: bytes("v"), from: 5 },
-    ];
-    const events = keys.map((key) => ({ key: bytes(key), revision: 10, previousRevision: 9 }));
-    const poll = async (_target: unknown, { from, waitMs }: WatchRequest) => {
-      await pause(world, from === 5 ? 500 : waitMs);
-      if (from === 5) throw new KvdError(reason);
-      return { body: { events: from === 10 ? events : [], next: 11, skip: 0 } };
-    };
-    const source = { map: EMPTY_MAP, timers: world, ask: poll as never };
-    const plan = { start: bytes("t"), end: bytes("v"), from: 0, position, previous: false, progress: true };
-    client.watch = ({ onOutage } = {}) =>
-      new Watch({ ...plan, onOutage, consistency: LINEARIZABLE, timeoutMs: 500 }, source, () => undefined);
-    t.match(await ask("GET /v1/watch?start=t&end=v"), expected, `${reason.code} with ${keys.length} changes`);
+    const answer = await pollGroups(t, "30s", (range, { from, waitMs }) => {
+      if (range === "tv") return MOVED;
+      if (range === "uv") return { afterMs, failure: reason };
+      return from === 10 ? { afterMs: 0, keys } : { afterMs: waitMs };
+    });
+    t.match(answer, expected, `${reason.code} after ${afterMs} ms, with ${keys.length} changes`);
   }
 });
+
+t.test(
+  "a poll whose keys are sharded within a revision returns all that its cursor has passed",
+  async (t) => {
+    const answer = await pollGroups(t, "1s", (range, { from, skip, waitMs }) => {
+      if (range === "tv") return skip === 0 ? { afterMs: 0, keys: ["t0", "t1"], skip: 2 } : MOVED;
+      if (from > 10) return { afterMs: waitMs };
+      return range === "uv" ? { afterMs: 5, keys: ["u0"] } : { afterMs: 10, keys: ["t0", "t1"] };
+    });
+    t.match(answer.json, {
+      events: [{ key: "t0" }, { key: "t1" }, { key: "u0" }],
+      cursor: /^c74..sg-b_75.75.sg-b/,
+    });
+  },
+);
 
 t.test("a position that the cluster has not reached is reset, unless the client chose it", async (t) => {
   const resumed = async (query: string, id: string) => {
