@@ -21,6 +21,8 @@ import { MachineWatches } from "./watch-log.ts";
 export interface ClusterOracleOptions extends Omit<ProtocolOracleOptions, "onChosen"> {
   /** Reads a member's state from its disk. Undefined if it is missing or was deliberately corrupted. */
   readonly stateOf: (index: number) => StateRows | undefined;
+  /** Whether any member's disk has been full so far. */
+  readonly wasDiskFull: () => boolean;
   /** The rate of each member's monotonic clock relative to true time. */
   readonly clockRates: readonly number[];
   /** The most leases that the members put in a page. */
@@ -68,7 +70,7 @@ export class ClusterOracle {
 
   /** Checks the events of one machine's watches, which cover the keys under `prefix`. */
   watching(prefix: string): MachineWatches {
-    return new MachineWatches(this.#model, prefix);
+    return new MachineWatches(this.#model, prefix, this.#options.wasDiskFull);
   }
 
   /** Whether the node is or was in the group, according to the slots that any member has learned. */

@@ -2,6 +2,7 @@ import type { WatchEvent } from "../../client/replies.ts";
 import type { Failure } from "../../core/base/errors.ts";
 import { keyText } from "../../core/kv/key-text.ts";
 import { equalRecords, isSignedLike, type LoggedChange, type Model } from "./reference/model.ts";
+import { ShownPast } from "./reference/shown-past.ts";
 import { demand } from "./violation.ts";
 
 const RULE = "I22 a watch delivers each change exactly once, in order";
@@ -20,15 +21,19 @@ export interface Watched {
 /** Checks a watch against the model: each event must be the next matching change, whichever node sends it. */
 export class WatchTrack {
   readonly #model: Model;
+  readonly #past: ShownPast;
   readonly #watched: Watched;
+  readonly #wasDiskFull: () => boolean;
   /** The model index of the next change. Undefined until an event reveals where the watch starts. */
   #at: number | undefined;
   /** All changes below this revision were delivered. */
   #next: number;
 
-  constructor(model: Model, watched: Watched) {
+  constructor(model: Model, watched: Watched, wasDiskFull: () => boolean) {
     this.#model = model;
+    this.#past = new ShownPast(model);
     this.#watched = watched;
+    this.#wasDiskFull = wasDiskFull;
     this.#at = watched.from === undefined ? undefined : model.placeOf(watched.from);
     this.#next = watched.from ?? 0;
   }
@@ -119,11 +124,19 @@ export class WatchTrack {
   #checkPrevious({ key, change }: LoggedChange, previous: Parameters<typeof equalRecords>[0]): void {
     const before = this.#model.recordAtRevision(key, change.revision - 1);
     demand(
-      equalRecords(previous, before),
+      equalRecords(previous, before) ||
+        (previous === undefined && this.#mayLackPrevious(key, change.revision)),
       "I22 a watch delivers the right previous record",
       () =>
         `${this.#watched.name}: ${key}@${change.revision} came with a previous record of revision ${previous?.modRevision}`,
     );
+  }
+
+  /** A member that is short of space keeps no values for the keys that a range delete removes after it was compacted. */
+  #mayLackPrevious(key: string, revision: number): boolean {
+    const effective = this.#past.lastChangeOf(key, revision)?.revision ?? revision;
+    const { compacted } = this.#model.metaAt(this.#model.watermark);
+    return effective < revision && effective <= compacted && this.#wasDiskFull();
   }
 
   /** The next change that the watch must receive. */
@@ -144,10 +157,12 @@ function textOf(wanted: LoggedChange | undefined): string {
 export class MachineWatches {
   readonly prefix: string;
   readonly #model: Model;
+  readonly #wasDiskFull: () => boolean;
   #track: WatchTrack | undefined;
 
-  constructor(model: Model, prefix: string) {
+  constructor(model: Model, prefix: string, wasDiskFull: () => boolean) {
     this.#model = model;
+    this.#wasDiskFull = wasDiskFull;
     this.prefix = prefix;
   }
 
@@ -157,7 +172,7 @@ export class MachineWatches {
   }
 
   begin(watched: Watched): WatchTrack {
-    this.#track = new WatchTrack(this.#model, watched);
+    this.#track = new WatchTrack(this.#model, watched, this.#wasDiskFull);
     return this.#track;
   }
 

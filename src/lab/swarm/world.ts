@@ -250,6 +250,7 @@ export class SwarmWorld {
       names: this.members.map(({ name }) => name),
       diskOf: (index) => present(this.members[index], `there is a member ${index}`).disk,
       stateOf: (index) => this.members[index]?.storage.readState(),
+      wasDiskFull: () => this.members.some(({ storage }) => storage.wasFilled),
       clockRates: this.plan.clockRates,
       pageLeasesMax: this.#bounds.pageLeases.max,
       trueMs: () => this.scheduler.nowMs,

@@ -1,5 +1,5 @@
 import { BALLOT_ZERO, slot } from "../../../src/core/base/ids.ts";
-import type { Batch, Command } from "../../../src/core/kv/command.ts";
+import type { Batch, Command, Operation } from "../../../src/core/kv/command.ts";
 import { decodeCommand, encodeCommand } from "../../../src/core/wire/commands/command-codec.ts";
 import type { Model } from "../../../src/lab/oracles/reference/model.ts";
 
@@ -35,4 +35,13 @@ export function apply(model: Model, stampMs: number, ...shapes: readonly Request
   const batch = { stampMs, wallMs: 0, stampBallot: BALLOT_ZERO, commands: shapes.map(command) };
   model.apply(slot(model.watermark), batch);
   return batch;
+}
+
+/** The model's next slot, with operations of client 1 that are numbered from `sequence`. */
+export function applyOperations(model: Model, sequence: number, ...operations: readonly Operation[]): void {
+  const commands = operations.map((operation, at) => ({
+    ...command({ sequence: sequence + at }),
+    operation,
+  }));
+  model.apply(slot(model.watermark), { stampMs: 0, wallMs: 0, stampBallot: BALLOT_ZERO, commands });
 }

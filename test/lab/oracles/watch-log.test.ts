@@ -4,14 +4,14 @@ import type { WatchEvent } from "../../../src/client/replies.ts";
 import { failure } from "../../../src/core/base/errors.ts";
 import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import { MachineWatches, type WatchTrack } from "../../../src/lab/oracles/watch-log.ts";
-import { apply } from "./commands.ts";
+import { apply, applyOperations } from "./commands.ts";
 
 /** Revisions 1 to 4: `a/1` is put, `b/1` is put, `a/1` is put again and deleted. */
 function world(prefix: string, from?: number): { readonly model: Model; readonly track: WatchTrack } {
   const model = new Model();
   apply(model, 10, { sequence: 1, key: "a/1", value: "x" }, { sequence: 2, key: "b/1", value: "y" });
   apply(model, 20, { sequence: 3, key: "a/1", value: "z" }, { sequence: 4, key: "a/1" });
-  const watching = new MachineWatches(model, prefix);
+  const watching = new MachineWatches(model, prefix, () => false);
   return { model, track: watching.begin({ name: "c1", prefix, from, revisionFloor: 4 }) };
 }
 
@@ -63,6 +63,26 @@ t.test("a repeat, a gap, a foreign key or a wrong value is caught", async (t) =>
   const third = fresh();
   third.onEvent(eventOf(model, 1));
   t.throws(() => third.onEvent({ ...eventOf(model, 3), previous: undefined }), /the right previous record/);
+});
+
+t.test("a previous record may be missing only for a compacted range delete on a full disk", async (t) => {
+  const [start, end] = [bytesOf("a/"), bytesOf("a0")];
+  /** Revision 4 deletes the range, and removes `a/1`. Revision 5 removes `a/2`, and revision 6 deletes `b/1`. */
+  const withoutPrevious = (revision: number, compacted: number, wasDiskFull: boolean) => () => {
+    const model = new Model();
+    apply(model, 10, ...["a/1", "a/2", "b/1"].map((key, at) => ({ sequence: at + 1, key, value: "x" })));
+    applyOperations(model, 4, { kind: "clear-range", start, end, limit: 0, stepKeys: 1, scope: undefined });
+    applyOperations(model, 5);
+    apply(model, 10, { sequence: 5, key: "b/1" });
+    applyOperations(model, 6, { kind: "compact", revision: compacted });
+    const watching = new MachineWatches(model, "", () => wasDiskFull);
+    const track = watching.begin({ name: "c1", prefix: "", from: revision, revisionFloor: 0 });
+    track.onEvent({ ...eventOf(model, revision), previous: undefined });
+  };
+  t.doesNotThrow(withoutPrevious(5, 4, true));
+  t.throws(withoutPrevious(5, 4, false), /the right previous record/, "the disk has space");
+  t.throws(withoutPrevious(5, 3, true), /the right previous record/, "the delete is not compacted");
+  t.throws(withoutPrevious(6, 6, true), /the right previous record/, "the key is not part of the delete");
 });
 
 t.test("a watch from now on starts after every revision that a client has seen", async (t) => {
