@@ -2,7 +2,7 @@ import { availableParallelism } from "node:os";
 import { FLAG, runCheck, TEXTS, UsageError, whole } from "../../framework/long-check.ts";
 import { MUTANTS } from "./catalogue.ts";
 import { type Hunt, hunt } from "./hunt.ts";
-import { CONTROL, type Mutant } from "./mutant.ts";
+import { CONTROL, type Detector, type Mutant } from "./mutant.ts";
 import { type Case, isAsItShouldBe, lineOf, tableOf } from "./report.ts";
 
 const USAGE = `npm run check -- mutants [--only NAME]... [--jobs N] [--list]
@@ -12,14 +12,21 @@ Without --only, the unchanged code also has to pass all detectors.`;
 
 /** All detectors of these mutants, each once, for the unchanged build. */
 function control(mutants: readonly Mutant[]): Mutant {
-  const detectors = mutants.flatMap((mutant) => mutant.detectors);
+  const named = mutants.flatMap((mutant) => mutant.detectors);
+  const detectors = [...new Map(named.map((one) => [JSON.stringify(one), one])).values()];
   return {
     name: CONTROL,
     breaks: "nothing: every detector has to find this one clean",
     invariants: [],
     apply() {},
-    detectors: [...new Map(detectors.map((one) => [JSON.stringify(one), one])).values()],
+    detectors: detectors.filter((one) => !detectors.some((other) => hasMoreSeeds(other, one))),
   };
+}
+
+/** Whether `wide` runs every seed of `narrow`, and later ones too. */
+function hasMoreSeeds(wide: Detector, narrow: Detector): boolean {
+  if (!("seeds" in wide && "seeds" in narrow) || wide.kind !== narrow.kind) return false;
+  return (wide.first ?? 1) <= (narrow.first ?? 1) && wide.seeds > narrow.seeds;
 }
 
 async function examine(mutant: Mutant): Promise<Case> {
