@@ -21,7 +21,7 @@ const WAIT_MS = 30_000;
 const WAIT_MS_MAX = 60_000;
 /** How long a poll waits after the first change, to batch further changes. */
 const LINGER_MS = 20;
-/** How long a poll that is due waits for the first page of each group, so that a busy group cannot starve a distant one. */
+/** How long after its start a poll waits for the first page of each group, so that a busy group cannot starve a distant one. */
 const GROUPS_MS = 1_000;
 const NO_STORE = { "Cache-Control": "no-store" };
 
@@ -182,40 +182,45 @@ async function polled(
 class PollDeadline {
   readonly #watch: Watch;
   readonly #timers: Timers;
-  #timer: Timer | undefined;
-  #phase: "waiting" | "due" | "overdue" = "waiting";
+  readonly #groupsTimer: Timer;
+  #timer: Timer;
+  #hasPassed = false;
+  #waitsForGroups = true;
 
   constructor(watch: Watch, timers: Timers, waitMs: number) {
     this.#watch = watch;
     this.#timers = timers;
-    this.#start(waitMs);
+    this.#timer = this.#start(waitMs);
+    this.#groupsTimer = timers.after(GROUPS_MS, () => {
+      this.#waitsForGroups = false;
+      this.closeIfDue();
+    });
   }
 
   /** Moves the deadline, unless it has passed. */
   reset(waitMs: number): void {
-    if (this.#phase !== "waiting") return;
-    this.cancel();
-    this.#start(waitMs);
+    if (this.#hasPassed) return;
+    this.#timer.cancel();
+    this.#timer = this.#start(waitMs);
   }
 
   /** Whether the deadline has passed, and the last revision is complete. */
   get isDue(): boolean {
-    return this.#phase !== "waiting" && !Watch.isMidRevision(this.#watch);
+    return this.#hasPassed && !Watch.isMidRevision(this.#watch);
   }
 
   closeIfDue(): void {
-    if (!this.isDue) return;
-    if (this.#phase === "overdue" || !Watch.awaitsFirstPages(this.#watch)) this.#watch.close();
+    if (this.isDue && !(this.#waitsForGroups && Watch.awaitsFirstPages(this.#watch))) this.#watch.close();
   }
 
   cancel(): void {
-    this.#timer?.cancel();
+    this.#timer.cancel();
+    this.#groupsTimer.cancel();
   }
 
-  #start(waitMs: number): void {
-    this.#timer = this.#timers.after(waitMs, () => {
-      this.#phase = this.#phase === "waiting" ? "due" : "overdue";
-      if (this.#phase === "due") this.#start(GROUPS_MS);
+  #start(waitMs: number): Timer {
+    return this.#timers.after(waitMs, () => {
+      this.#hasPassed = true;
       this.closeIfDue();
     });
   }

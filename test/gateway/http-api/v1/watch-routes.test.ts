@@ -146,6 +146,21 @@ t.test("a poll with changes outlasts the outage of another group, but not a loss
   }
 });
 
+t.test("a poll waits for a slow group only during its first second", async (t) => {
+  for (const [wait, afterMs, count] of [
+    ["1ms", 500, 1],
+    ["2s", 2500, 0],
+  ] as const) {
+    const answer = await pollGroups(t, wait, (range, { from, waitMs }) => {
+      if (range === "tv") return MOVED;
+      if (from > 10) return { afterMs: waitMs };
+      return range === "uv" ? { afterMs, keys: ["u0"] } : { afterMs: 0 };
+    });
+    t.equal(answer.status, 200);
+    t.equal((answer.json["events"] as unknown[]).length, count, `wait=${wait}`);
+  }
+});
+
 t.test(
   "a poll whose keys are sharded within a revision returns all that its cursor has passed",
   async (t) => {
