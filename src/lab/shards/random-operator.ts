@@ -3,7 +3,7 @@ import { type NodeId, ROOT_GROUP } from "../../core/base/ids.ts";
 import { textBytes } from "../../core/kv/key-text.ts";
 import { ALL_HOME } from "../../core/kv/shards/map.ts";
 import type { MapChange } from "../../core/kv/shards/map-change.ts";
-import { GROUP_SIZE, removalPlan, replacementPlan } from "../../core/kv/shards/plans.ts";
+import { addition, GROUP_SIZE, removalPlan, replacementPlan } from "../../core/kv/shards/plans.ts";
 import { entryFor, shardOf } from "../../core/kv/shards/shard.ts";
 import { memberOf } from "../../core/paxos/membership/membership-step.ts";
 import type { ShardView } from "../../core/wire/clients/shard-codec.ts";
@@ -66,7 +66,7 @@ export class RandomOperator {
       size: members.length < GROUP_SIZE ? GROUP_SIZE : 0,
     };
     if (order === "cancel") return [{ kind: "cancel-moves" }];
-    if (order === "add-group" || groups.length === 0) return [{ kind: "add-group", ...wanted }];
+    if (order === "add-group" || groups.length === 0) return addition(map.nextGroup, wanted);
     if (order === "replace-group") return replacementPlan(map, random.pick(groups), wanted);
     if (order === "remove-group") return removalPlan(map, random.pick(groups));
     const prefix = textBytes(prefixText);

@@ -125,7 +125,7 @@ export function leastLoaded(
 }
 
 /** Adds a group that will get this id. */
-function addition(id: GroupId, { members, isPinned, size = 0 }: NewGroup): readonly MapChange[] {
+export function addition(id: GroupId, { members, isPinned, size = 0 }: NewGroup): readonly MapChange[] {
   const added = { kind: "add-group", members, isPinned } as const;
   return size > members.length ? [added, { kind: "set-size", id, size }] : [added];
 }
