@@ -20,19 +20,25 @@ export interface Hunt {
   readonly seconds: number;
 }
 
-/** Runs one detector on the mutant of this name. */
-export async function hunt(mutant: string, detector: Detector): Promise<Hunt> {
+type OnSeed = (seed: number) => void;
+
+/** Runs one detector on the mutant of this name. A search of seeds calls `onSeed` after each one. */
+export async function hunt(mutant: string, detector: Detector, onSeed?: OnSeed): Promise<Hunt> {
   const startMs = performance.now();
-  const { finding, effort } = await detect(mutant, detector);
+  const { finding, effort } = await detect(mutant, detector, onSeed);
   return { detector, finding, effort, seconds: (performance.now() - startMs) / 1000 };
 }
 
-function detect(mutant: string, detector: Detector): Promise<Pick<Hunt, "finding" | "effort">> {
+function detect(
+  mutant: string,
+  detector: Detector,
+  onSeed?: OnSeed,
+): Promise<Pick<Hunt, "finding" | "effort">> {
   switch (detector.kind) {
     case "swarm":
     case "shard-swarm":
     case "storage-trial":
-      return huntInSwarm(mutant, detector);
+      return huntInSwarm(mutant, detector, onSeed);
     case "explore":
       return explore(mutant, detector.scenario);
     case "test":
@@ -45,6 +51,7 @@ function detect(mutant: string, detector: Detector): Promise<Pick<Hunt, "finding
 async function huntInSwarm(
   mutant: string,
   { kind, seeds, first = 1 }: Extract<Detector, { seeds: number }>,
+  onSeed?: OnSeed,
 ): Promise<Pick<Hunt, "finding" | "effort">> {
   let ran = 0;
   let failure: string | undefined;
@@ -53,6 +60,7 @@ async function huntInSwarm(
     const result = JSON.parse(line) as { readonly seed: number; readonly failure?: string };
     ran = result.seed;
     failure = result.failure;
+    onSeed?.(ran);
   });
   const effort = `${ran} seed${ran === 1 ? "" : "s"}`;
   if (failure !== undefined) return { finding: findingOf(failure), effort };

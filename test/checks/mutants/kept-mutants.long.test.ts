@@ -5,12 +5,12 @@ import { hunt } from "./hunt.ts";
 const KEPT = [
   { mutant: "forwarded-write-matched-by-id", seed: 4, rule: /^I20 / },
   { mutant: "read-vote-ignores-shared-votes", seed: 6, rule: /linearizable/ },
-  { mutant: "abandoned-request-frees-lock", seed: 2, rule: /^a lock lasts/ },
+  { mutant: "abandoned-request-frees-lock", seed: 5, rule: /^a lock lasts/ },
   { mutant: "event-ids-count-on", seed: 5, rule: /^I22 a watch delivers/ },
   { mutant: "long-poll-ends-inside-revision", seed: 5, rule: /^I22 a watch delivers/ },
   { mutant: "list-joins-current-pages", seed: 5, rule: /^I22 / },
   { mutant: "watches-evict-bookmarks", seed: 23, rule: /^I42 every poll/ },
-  { mutant: "group-stamps-with-any-clock", seed: 81, rule: /^I25 nothing expires early/, hasShards: true },
+  { mutant: "group-stamps-with-any-clock", seed: 9, rule: /^I25 nothing expires early/, hasShards: true },
   { mutant: "stale-history-continues-anywhere", seed: 13, rule: /^a history has no gaps/, hasShards: true },
   { mutant: "recovery-outruns-restore", seed: 12, rule: /^revisions rise across a restore/, hasShards: true },
 ];
@@ -19,11 +19,9 @@ t.setTimeout(0);
 
 for (const { mutant, seed, rule, hasShards } of KEPT)
   t.test(`the simulator's default faults expose the mutant ${mutant}`, async (t) => {
-    const { finding, effort } = await hunt(mutant, {
-      kind: hasShards ? "shard-swarm" : "swarm",
-      first: seed,
-      seeds: 200,
-    });
+    const search = { kind: hasShards ? "shard-swarm" : "swarm", first: seed, seeds: 200 } as const;
+    // The runner ends a file that falls silent, and a search can take many runs.
+    const { finding, effort } = await hunt(mutant, search, (ran) => t.comment(`seed ${ran} has run`));
     t.comment(`${mutant}: the search ended after ${effort}, counted from seed 1`);
     t.match(finding, { kind: "rule", rule }, finding?.text.split("\n")[0] ?? "no seed exposes it");
   });
