@@ -24,6 +24,7 @@ const RELEASED = {
   "0.9.0": storedBy("0.9.0"),
   "0.10.0": storedBy("0.10.0"),
   "0.11.0": storedBy("0.11.0"),
+  "0.12.0": storedBy("0.12.0"),
 };
 
 const FINISH: Operation = { kind: "finish-upgrade", version: CLUSTER_LATEST };

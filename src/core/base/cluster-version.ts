@@ -17,7 +17,8 @@ export const CLUSTER_0_8 = 5;
 /** Also covers 0.10.0 and 0.11.0. */
 export const CLUSTER_0_9 = 6;
 export const CLUSTER_0_12 = 7;
-export const CLUSTER_LATEST = CLUSTER_0_12;
+export const CLUSTER_0_13 = 8;
+export const CLUSTER_LATEST = CLUSTER_0_13;
 /** The highest version that a cluster upgrades to automatically. */
 export const CLUSTER_AUTOMATIC_MAX = CLUSTER_0_5;
 
@@ -30,8 +31,9 @@ export const CLUSTER_VERSIONS = [
   CLUSTER_0_8,
   CLUSTER_0_9,
   CLUSTER_0_12,
+  CLUSTER_0_13,
 ] as const;
-const RELEASES = ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.8.0", "0.9.0", "0.12.0"] as const;
+const RELEASES = ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.8.0", "0.9.0", "0.12.0", "0.13.0"] as const;
 
 /**
  * Each rule that has changed, with the version that introduced it. The behavior without the rule has to stay, because an old

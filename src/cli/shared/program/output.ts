@@ -24,8 +24,7 @@ export function namedFormat(run: Run): (typeof OUTPUT_FORMATS)[number] | undefin
 export function warnOfIgnoredFormat(run: Run): void {
   const text = run.terminal.environment["KVD_OUTPUT"];
   if (namedFormat(run) !== undefined || !text) return;
-  const note = `warning: KVD_OUTPUT: '${text}' is not one of ${OUTPUT_FORMATS.join(", ")}, and is ignored\n`;
-  print(run, { note });
+  warn(run, `KVD_OUTPUT: '${text}' is not one of ${OUTPUT_FORMATS.join(", ")}, and is ignored`);
 }
 
 /** Prints a result in the requested format. */
@@ -58,6 +57,14 @@ export function print(run: Run, text: Text): void {
   if (typeof text === "string" || text instanceof Uint8Array) run.terminal.out(text);
   else if ("note" in text) run.terminal.err(forErrorScreen(run.terminal, text.note));
   else for (const piece of text) print(run, piece);
+}
+
+/**
+ * Prints a warning, also under `--quiet`. A warning may accompany only a result that is right without it:
+ * `test/tidy/warning-table.ts` lists each one with the reason.
+ */
+export function warn({ terminal }: Pick<Run, "terminal">, message: string): void {
+  terminal.err(forErrorScreen(terminal, `warning: ${message}\n`));
 }
 
 /** Word-wraps a message if stderr is a terminal. Otherwise each message stays on one line. */

@@ -1,5 +1,10 @@
 import type { Client } from "../../../../client/client.ts";
-import { CLUSTER_0_9, CLUSTER_LATEST, releaseOf } from "../../../../core/base/cluster-version.ts";
+import {
+  CLUSTER_0_9,
+  CLUSTER_0_12,
+  CLUSTER_LATEST,
+  releaseOf,
+} from "../../../../core/base/cluster-version.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import { metricOf } from "../../../../core/base/metrics.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
@@ -32,7 +37,7 @@ const ENABLED = [
   ],
   [CLUSTER_0_9, "rejection of a fencing token whose lock key was overwritten"],
   [CLUSTER_0_9, "backup monitoring that continues after a cluster is restored"],
-  [CLUSTER_LATEST, "shard groups that regain their size after the cluster has shrunk"],
+  [CLUSTER_0_12, "shard groups that regain their size after the cluster has shrunk"],
   [
     CLUSTER_LATEST,
     `data format ${FORMAT_VERSION} and the rules of ${RELEASE}, on which the next release builds`,
