@@ -290,14 +290,29 @@ t.test("without any answer the outcome is not applied, and the message names the
   client.close();
 });
 
+t.test("endpoints of two clusters are refused before any write, unless only one answers", async (t) => {
+  for (const isFrozen of [false, true])
+    for (const isFirst of [false, true]) {
+      const { world, nodes } = threeNodes();
+      const stranger = new FakeNode(world, "x1", 7501, 9);
+      stranger.isFrozen = isFrozen;
+      const endpoints = [nodes[0].address, stranger.address];
+      const client = world.client({ endpoints: isFirst ? endpoints.reverse() : endpoints });
+      const put = world.resolve(client.put("a", "1"));
+      if (isFrozen) await put;
+      else await t.rejects(put, /belongs to another cluster than the other endpoints/);
+      t.same([nodes[0].commands.length, stranger.commands.length], [isFrozen ? 1 : 0, 0]);
+      client.close();
+    }
+});
+
 t.test("a node of another cluster is not listened to", async (t) => {
   const { world, nodes } = threeNodes();
   const stranger = new FakeNode(world, "x1", 7501, 9);
-  const client = world.client({ endpoints: [nodes[0].address, stranger.address] });
+  const client = world.client({ endpoints: [nodes[0].address] });
   await world.resolve(client.put("a", "1"));
-  const first = nodes[0].commands.length + stranger.commands.length;
-  t.equal(first, 1);
   await t.rejects(world.resolve(client.ping(stranger.address, { timeoutMs: 500 })));
+  await t.resolves(world.resolve(client.put("a", "2")));
   client.close();
 });
 

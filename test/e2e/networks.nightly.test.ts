@@ -65,9 +65,9 @@ t.test("members that only this host cannot reach are not called down", async (t)
 
 t.test("endpoints of two clusters are named", async (t) => {
   const both = at(...published, ...(await sharedCluster(1)).endpoints());
-  const { status, stdout } = await runAt(both, KVADM, ["doctor"], "20s");
-  t.equal(status, 7);
-  t.match(stdout, /endpoints: \S+ belongs to another cluster/);
+  const { status, stderr } = await runAt(both, KVADM, ["doctor"], "20s");
+  t.equal(status, 5);
+  t.match(stderr, /\S+ belongs to another cluster/);
 });
 
 /** A port that passes datagrams to n1 and back, up to these lengths. */

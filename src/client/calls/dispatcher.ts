@@ -218,6 +218,12 @@ export class Dispatcher implements Calls, LinksHandler {
 
   #dispatch(call: Call, nowMs: number): void {
     const { target, mayUseFollower } = call.options;
+    if (target.kind !== "node") {
+      const { ambiguity } = this.links;
+      if (ambiguity !== undefined)
+        return this.#fail(call, verdict(call, failure("foreign_cluster", "not_applied", ambiguity)));
+      if (this.links.checkEndpoints(nowMs)) return this.#park(call);
+    }
     call.group = groupOfTarget(target, this.directory.shards.map);
     const isFirstToLeader = mayUseFollower && target.kind === "leader" && call.avoid === undefined;
     const via = isFirstToLeader ? this.#shortcuts.take(call.group, nowMs) : undefined;

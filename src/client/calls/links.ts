@@ -43,6 +43,8 @@ const REFUSED_MS = 2_000;
 const FULL_MS = 10;
 /** A new client avoids connected sockets for this long. The first takes 15 ms, which a short command should not pay. */
 const UNCONNECTED_MS = 100;
+/** How long the first calls wait for endpoints that may belong to another cluster. */
+const ENDPOINT_CHECK_MS = 250;
 const OTHER_CLUSTER =
   "belongs to another cluster, not the one this client was using; if you replaced the cluster intentionally, restart the client";
 const RESTORED_CLUSTER =
@@ -119,6 +121,9 @@ export class Links implements LinkHandler {
   readonly #early = new Set<LinkId>();
   readonly #connectFromMs: number;
   readonly #cluster = new OwnCluster();
+  /** Configured endpoints that the first welcome did not list as members, until they respond or fail. */
+  readonly #unchecked = new Set<KnownNode>();
+  #checkUntilMs = 0;
   #credentials: Credentials | undefined;
   #isFlushDue = false;
   #requestsOfPass = 0;
@@ -126,6 +131,8 @@ export class Links implements LinkHandler {
   lastRefusal: string | undefined;
   /** The code of a call that fails because all nodes refuse this client. */
   refusalCode: "forbidden" | "foreign_cluster" = "forbidden";
+  /** Set if the configured endpoints lead to two clusters. It is then unknown which one the caller means. */
+  ambiguity: string | undefined;
 
   constructor(options: LinksOptions, system: ClientSystem) {
     this.#directory = options.directory;
@@ -172,6 +179,24 @@ export class Links implements LinkHandler {
     for (const { phase } of this.#byLink.values())
       if (phase.kind === "opening" && phase.isOverloaded) return true;
     return false;
+  }
+
+  /** Contacts the endpoints that may belong to another cluster, and returns whether calls must still wait for them. */
+  checkEndpoints(nowMs: number): boolean {
+    if (this.#unchecked.size === 0) return false;
+    const isInTime = nowMs < this.#checkUntilMs;
+    for (const node of this.#unchecked) {
+      if (node.phase.kind !== "closed") continue;
+      if (!isInTime || this.#isMember(node)) this.#unchecked.delete(node);
+      else if (node.phase.notBeforeMs <= nowMs) this.open(node);
+    }
+    return isInTime && this.#unchecked.size > 0;
+  }
+
+  #isMember(node: KnownNode): boolean {
+    const isListed = (at: Address | undefined): boolean =>
+      this.#directory.members.some(({ host, port }) => host === at?.host && port === at.port);
+    return isListed(node.address) || isListed(this.#names.at(node.address, () => this.#onNameFound(node)));
   }
 
   open(node: KnownNode): void {
@@ -320,7 +345,15 @@ export class Links implements LinkHandler {
     const reply = decodeHelloReply(body);
     if (typeof reply === "string" || reply.kind !== "welcome")
       return this.#reject(node, link, "is not a kvd node");
+    const isFirst = this.clusterId.length === 0;
     const standing = this.#cluster.onWelcome(reply, node, [...this.#directory.nodes()]);
+    // The survivor of a cluster that a restore has replaced has no leader, so it is no alternative.
+    const isRival =
+      standing === "foreign"
+        ? reply.pending === undefined
+        : standing === "candidate" && reply.leader !== undefined && this.#directory.leader !== undefined;
+    if (this.#unchecked.delete(node) && isRival)
+      this.ambiguity = `${node.endpoint} belongs to another cluster than the other endpoints; specify the endpoints of one cluster`;
     if (standing === "candidate") return this.#reject(node, link, RESTORED_CLUSTER);
     if (standing === "unproven") {
       this.#noteRefusal(
@@ -349,6 +382,11 @@ export class Links implements LinkHandler {
     node.quietSinceMs = nowMs;
     if (reply.pending !== undefined) this.#early.add(link);
     this.#learn(reply, node, nowMs);
+    if (isFirst) {
+      this.#checkUntilMs = nowMs + ENDPOINT_CHECK_MS;
+      for (const seed of this.#directory.seeds)
+        if (seed !== node && !this.#isMember(seed)) this.#unchecked.add(seed);
+    }
     if (reply.pending === undefined && reply.epoch !== undefined) this.#reopenEarly();
     this.#handler.onOpen();
   }
@@ -552,6 +590,7 @@ export class Links implements LinkHandler {
   #forget(node: KnownNode, link: LinkId, notBeforeMs: number): void {
     this.#byLink.delete(link);
     this.#early.delete(link);
+    this.#unchecked.delete(node);
     node.phase = { kind: "closed", notBeforeMs };
     this.#directory.depose(node);
     this.#handler.onLost(node);

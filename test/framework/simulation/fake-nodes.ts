@@ -338,7 +338,9 @@ export class FakeNode {
   }
 
   #welcome(): Uint8Array {
-    const members = this.world.nodes.map((node) => node.hint());
+    const members = this.world.nodes
+      .filter(({ clusterId }) => clusterId[0] === this.clusterId[0])
+      .map((node) => node.hint());
     const leader = this.world.leader?.hint();
     const timeMs = this.world.timeMs + this.world.nowMs();
     return encodeHelloReply({
