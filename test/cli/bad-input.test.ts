@@ -172,10 +172,10 @@ t.test("mput refuses a file that does not fit into one request", async (t) => {
   t.match(terminal.stderr, /line 8: the file is too large for one request.*kvcli import/);
 });
 
-t.test("KVD_OUTPUT stops no command, and only an invalid one gets a warning", async (t) => {
+t.test("only an invalid KVD_OUTPUT stops a command", async (t) => {
   for (const KVD_OUTPUT of ["", "json", "yaml"]) {
     const terminal = new FakeTerminal({ KVD_OUTPUT });
-    t.equal(await runProgram(KVCLI, ["completion", "bash"], terminal), 0);
-    t.match(terminal.stderr, KVD_OUTPUT === "yaml" ? /'yaml' is not one of .* ignored/ : /^$/);
+    t.equal(await runProgram(KVCLI, ["completion", "bash"], terminal), KVD_OUTPUT === "yaml" ? 2 : 0);
+    t.match(terminal.stderr, KVD_OUTPUT === "yaml" ? /'yaml' is not one of/ : /^$/);
   }
 });

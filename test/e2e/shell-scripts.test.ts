@@ -167,7 +167,7 @@ script(
 );
 
 script(
-  "a lock without input warns, or holds until a signal",
+  "a lock without input is refused, or holds until a signal",
   `kvcli lock job 2>&1 | grep -o -e --until-signal
   kvcli lock job --until-signal >token &
   await . token; kvcli lock job --wait 0 -- true; echo $?

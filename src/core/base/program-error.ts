@@ -68,7 +68,11 @@ type ImportHint =
   | "etcd"
   | "base64"
   | "otherValue"
-  | "otherLifetime";
+  | "otherFields"
+  | "consulFields"
+  | "plainText"
+  | "header"
+  | "dotenv";
 type MoveHint = "etcdConfig" | "etcdutl" | "node" | "directory" | "wait" | "loseWrites" | "looser";
 
 export interface HintedError extends Error {

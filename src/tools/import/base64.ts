@@ -1,5 +1,5 @@
 // etcdctl writes keys and values in base64, and Consul only values. Once a dump is reduced to keys and values, nothing
-// tells it from data that is meant to stay base64. It is therefore stored unchanged, with a warning.
+// tells it from data that is meant to stay base64. It is therefore refused until the user names the format.
 import type { ImportEntry } from "./entry.ts";
 
 /** Whether `value` is canonical, padded base64. */

@@ -1,7 +1,7 @@
-import { usageError } from "../../core/base/program-error.ts";
+import { hinted, usageError } from "../../core/base/program-error.ts";
 import type { ImportEntry } from "./entry.ts";
 import { entryOfFields } from "./entry-lines.ts";
-import type { Warn } from "./foreign-fields.ts";
+import type { RecordSource } from "./foreign-fields.ts";
 
 const DELIMITERS = [",", ";", "\t", "|"];
 /** Enough rows to detect the delimiter. */
@@ -24,6 +24,7 @@ const BLANKS_BEFORE_QUOTE = /([,;\t|]) +(?=")/g;
 /** Spaces, including those that come with text copied from a web page. */
 const BLANKS = " \\u00a0\\u202f\\u200b\\ufeff";
 const PADDING = `[${BLANKS}]`;
+const LABEL = /^[\p{L}#_][^/.:=]*$/u;
 const SUM = /^(?:Grand total|Subtotal|Total|Sum)s?:?$/;
 
 interface NumberedRow {
@@ -34,7 +35,10 @@ interface NumberedRow {
 }
 
 /** Reads a table with a key column and a value column. The header is optional. */
-export async function entriesOfCsv(saved: string, warn: Warn): Promise<readonly ImportEntry[]> {
+export async function entriesOfCsv(
+  saved: string,
+  { isDetected, warn }: RecordSource,
+): Promise<readonly ImportEntry[]> {
   const named = SEPARATOR_LINE.exec(saved);
   const text = named === null ? saved : saved.slice(named[0].length);
   const firstLine = named === null ? 1 : 2;
@@ -58,7 +62,7 @@ export async function entriesOfCsv(saved: string, warn: Warn): Promise<readonly 
   if (header === undefined) {
     refuseTitle(rows);
     const entries = rows.map(({ cells, line }) => entryOfFields(pairOf(cells, line), `line ${line}`));
-    warn("the table has no key,value header, so its first line is imported as data");
+    if (isDetected) refuseOtherHeader(rows);
     return entries;
   }
   const columns = header.cells.map(columnName);
@@ -87,6 +91,17 @@ function refuseTitle([first, ...others]: readonly NumberedRow[]): void {
   throw usageError(
     `line ${first.line}: '${first.cells[0]}' has no value, and may be a title: remove it, or add the header key,value above it`,
   );
+}
+
+/** Refuses a first row that may name the columns: two labels, or a capitalized word in place of the key. */
+function refuseOtherHeader([first]: readonly NumberedRow[]): void {
+  if (first === undefined) return;
+  const { cells, line } = first;
+  if (cells.every((cell) => LABEL.test(cell)) || /^\p{Lu}\p{Ll}[^/]*$/u.test(cells[0] ?? ""))
+    throw hinted(
+      "header",
+      usageError(`line ${line}: '${cells.join()}' may be a header: if so, change it to key,value`),
+    );
 }
 
 /** Finds the header row, if any. Refuses a header that lacks the key or the value column. */

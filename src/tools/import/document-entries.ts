@@ -1,6 +1,6 @@
-import { usageError } from "../../core/base/program-error.ts";
+import { hinted, usageError } from "../../core/base/program-error.ts";
 import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
-import { encodingOf, isBase64, mayBeEncoded } from "./base64.ts";
+import { encodingOf } from "./base64.ts";
 import type { ImportEntry } from "./entry.ts";
 import { decodedEntry, entryOfFields, entryOfJson } from "./entry-lines.ts";
 import { type Origin, originOfList, type RecordSource } from "./foreign-fields.ts";
@@ -23,18 +23,14 @@ const BESIDE_LIST: ReadonlyMap<string, RegExp> = new Map([
  * Reads a JSON document: an array of entries, an object around one, a single entry, or a map of keys to
  * values.
  */
-export function entriesOfDocument(
-  text: string,
-  source: RecordSource,
-  isDetected = false,
-): readonly ImportEntry[] {
+export function entriesOfDocument(text: string, source: RecordSource): readonly ImportEntry[] {
   const json = parseJson(new TextEncoder().encode(text), "refused");
   if (typeof json === "string")
     throw usageError(
       `the input is not JSON: ${withLine(json, text)}; it may be truncated. If it has multiple documents, convert them with jq -c .`,
     );
   if (json.kind === "array") {
-    const origin = source.origin ?? (isDetected ? originOfList(json.items, source.warn) : undefined);
+    const origin = source.origin ?? (source.isDetected ? originOfList(json.items) : undefined);
     return json.items.map((item, index) => entryOfJson(item, `entry ${index + 1}`, { ...source, origin }));
   }
   if (json.kind === "scalar") throw usageError("the input is not a JSON object or array");
@@ -65,7 +61,7 @@ export function entriesOfDocument(
 }
 
 /** Neither store exports a map, so one that is declared as a dump may also be plain text. */
-function originOfMap({ members }: JsonObject, { origin, warn }: RecordSource): Origin | undefined {
+function originOfMap({ members }: JsonObject, { origin }: RecordSource): Origin | undefined {
   if (origin !== "etcd" && origin !== "consul") return origin;
   const fields = [...members]
     .flatMap(([key, { value }]): unknown[] => [
@@ -74,19 +70,12 @@ function originOfMap({ members }: JsonObject, { origin, warn }: RecordSource): O
     ])
     .filter((field) => field !== null);
   const encoding = encodingOf(fields);
-  if (encoding === "base64") {
-    if (fields.some((field) => field !== "") && !fields.filter(isBase64).some(mayBeEncoded))
-      warn(
-        "the values are decoded as binary data in base64; if they are plain text, import the object as JSON",
-      );
-    return origin;
-  }
+  if (encoding === "base64") return origin;
   if (encoding === "mixed")
     throw usageError(
       "the object has both base64 and plain words: convert it with jq to_entries to decode all of them, or import it as JSON to decode none",
     );
-  warn("the object has plain text instead of base64, so it is stored without decoding");
-  return undefined;
+  throw hinted("plainText", usageError("the object has plain text instead of base64"));
 }
 
 /** Turns the parser's offset into a line and a column. */

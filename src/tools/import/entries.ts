@@ -26,7 +26,7 @@ const DOCUMENT_FIELDS_MAX = 4_000_000;
 const STREAM_ADVICE = "only JSON lines are streamed: split it, or convert a JSON array with jq -c '.[]'";
 /** Enough to detect the format, unless the first lines are longer. */
 const HEAD_BYTES = 64 * 1024;
-/** A stream is checked for base64 after this many entries, so that the warning comes early. */
+/** A stream is checked for base64 in this many entries, before any is imported. */
 const SAMPLE_ENTRIES = 100;
 /** Fields that determine how values are encoded. So does a null value in a list. */
 const ENCODING_FIELD = /"(?:[fF]lags|Value|kvs|mod_revision|value_b64)"\s*:|^\s*\[.*"value"\s*:\s*null/s;
@@ -58,29 +58,24 @@ export async function entriesIn(
   let guessed = "";
   try {
     const isDump = format === "consul" || format === "etcd";
-    const records = { origin: isDump ? format : undefined, warn };
+    const records = { origin: isDump ? format : undefined, isDetected: format === undefined, warn };
     const head = isDump || format === undefined ? await headOf(source, taken) : format;
     if (typeof head !== "string" && !isDump) guessed = head.text;
     const found = typeof head === "string" ? head : (isDump ? syntaxOfDump : formatOf)(head);
     const mayBeDump = format === undefined && ["json", "jsonl", "csv"].includes(found);
-    const report = (detector: Base64Detector) => warnOfBase64(detector, guessed, warn);
     const all = joined(taken, source);
     if (found === "jsonl") {
       const lines = lineEntries(all, records);
-      return { format: format ?? found, entries: mayBeDump ? sampled(lines, report) : lines };
+      return { format: format ?? found, entries: mayBeDump ? sampled(lines, guessed) : lines };
     }
     const text = await textOf(all);
     refuseManyFields(found, text);
     if (format === undefined && found === "env") guessed = text;
-    // This warning comes first, because only the first few are shown.
-    const lookalike = lookalikeOf(guessed);
-    if (lookalike !== undefined) warn(lookalike.advice, lookalike.hint);
-    const entries = await wholeEntries(found, text, records, format === undefined);
-    if (mayBeDump) {
-      const detector = new Base64Detector();
-      for (const entry of entries) detector.add(entry);
-      report(detector);
-    }
+    // The handler below adds what it looks like.
+    if (lookalikeOf(guessed) !== undefined)
+      throw usageError(`the format ${found} is not assumed unless you specify it`);
+    const entries = await wholeEntries(found, text, records);
+    if (mayBeDump) refuseBase64(entries, guessed, found);
     return {
       format: format ?? found,
       entries: entries.map((entry, index) => ({ entry, where: `entry ${index + 1}` })),
@@ -90,32 +85,39 @@ export async function entriesIn(
   }
 }
 
-function warnOfBase64({ origin }: Base64Detector, head: string, warn: Warn): void {
-  if (origin === "etcd")
-    warn(
-      "the keys and values look like base64, as in an etcd export, but are stored without decoding",
-      "etcd",
-    );
-  if (origin === "consul" && !ENCODING_FIELD.test(head))
-    warn("the values look like base64, as in a Consul export, but are stored without decoding", "consul");
+function refuseBase64(entries: readonly ImportEntry[], head: string, syntax: Syntax): void {
+  const detector = new Base64Detector();
+  for (const entry of entries) detector.add(entry);
+  const { origin } = detector;
+  if (origin === undefined || (origin === "consul" && ENCODING_FIELD.test(head))) return;
+  const what = origin === "etcd" ? "keys and values" : "values";
+  throw hinted(
+    origin,
+    usageError(`the ${what} look like base64; the format ${syntax} stores them unchanged`),
+  );
 }
 
-/** Passes the entries through, and reports once on the first of them, even if the import fails. */
+/** Holds back the first entries until they are checked for base64. */
 async function* sampled(
   entries: AsyncIterable<FoundEntry>,
-  report: (detector: Base64Detector) => void,
+  head: string,
 ): AsyncGenerator<FoundEntry, void, undefined> {
-  const detector = new Base64Detector();
+  const sample: FoundEntry[] = [];
+  const release = (): readonly FoundEntry[] => {
+    const held = sample.splice(0);
+    refuseBase64(
+      held.map(({ entry }) => entry),
+      head,
+      "jsonl",
+    );
+    return held;
+  };
   let count = 0;
-  try {
-    for await (const found of entries) {
-      if (++count <= SAMPLE_ENTRIES) detector.add(found.entry);
-      if (count === SAMPLE_ENTRIES) report(detector);
-      yield found;
-    }
-  } finally {
-    if (count < SAMPLE_ENTRIES) report(detector);
+  for await (const found of entries) {
+    if (++count > SAMPLE_ENTRIES) yield found;
+    else if (sample.push(found) === SAMPLE_ENTRIES) yield* release();
   }
+  yield* release();
 }
 
 function withLookalike(error: unknown, text: string): unknown {
@@ -161,10 +163,10 @@ async function* joined(
 
 async function* lineEntries(
   pieces: AsyncIterable<Uint8Array>,
-  { origin, warn }: RecordSource,
+  source: RecordSource,
 ): AsyncGenerator<FoundEntry, void, undefined> {
   for await (const line of byteLines(pieces, LINE_BYTES_MAX)) {
-    const entry = entryOfLine(line, warn, origin);
+    const entry = entryOfLine(line, source);
     if (entry !== undefined) yield { entry, where: `line ${line.number}` };
   }
 }
@@ -195,22 +197,21 @@ function refuseManyFields(format: ImportFormat, text: string): void {
 async function wholeEntries(
   format: Exclude<Syntax, "jsonl">,
   text: string,
-  { origin, warn }: RecordSource,
-  isDetected: boolean,
+  source: RecordSource,
 ): Promise<readonly ImportEntry[]> {
   switch (format) {
     case "json":
-      return entriesOfDocument(text, { origin, warn }, isDetected);
+      return entriesOfDocument(text, source);
     case "csv":
-      return (await entriesOfCsv(text, warn)).map((entry, index) =>
-        decodedEntry(entry, `entry ${index + 1}`, origin),
+      return (await entriesOfCsv(text, source)).map((entry, index) =>
+        decodedEntry(entry, `entry ${index + 1}`, source.origin),
       );
     case "redis":
       return entriesOfRedis(text);
     case "env":
-      return entriesOfEnv(text, warn);
+      return entriesOfEnv(text, source);
     case "properties":
-      return entriesOfProperties(text, warn);
+      return entriesOfProperties(text, source.warn);
     default:
       return unreachable(format);
   }

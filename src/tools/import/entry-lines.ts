@@ -6,7 +6,7 @@ import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
 import type { ByteLine } from "../../system/files/byte-lines.ts";
 import { lineText } from "../../system/files/byte-lines.ts";
 import type { ImportEntry } from "./entry.ts";
-import { type Origin, ownFields, type RecordSource, type Warn } from "./foreign-fields.ts";
+import { type Origin, ownFields, type RecordSource } from "./foreign-fields.ts";
 
 /** A lone surrogate cannot be encoded as UTF-8. */
 const text = z.string().refine((words) => !/\p{Cs}/u.test(words));
@@ -36,18 +36,18 @@ const FIELDS = [
 const FIELD_NAMES = FIELDS.map(({ name }) => name).join(", ");
 
 /** Parses one line, returning undefined if it is empty. Throws a usage error with the line number. */
-export function entryOfLine(line: ByteLine, warn: Warn, origin?: Origin): ImportEntry | undefined {
+export function entryOfLine(line: ByteLine, source: RecordSource): ImportEntry | undefined {
   const { number } = line;
   const text = withoutInvisibleEnds(lineText(line));
   if (text === "") return undefined;
   // The fast path for kvd's own exports. `JSON.parse` hides duplicate fields, so the text is compared.
   const fields = jsonOf(text);
   const read = ENTRY.safeParse(fields);
-  if (origin === undefined && read.success && JSON.stringify(fields) === text)
+  if (source.origin === undefined && read.success && JSON.stringify(fields) === text)
     return entryOfFields(read.data, `line ${number}`);
   const json = parseJson(Buffer.from(text, "utf8"), "refused");
   if (typeof json === "string") throw usageError(`line ${number} is not JSON: ${json}`);
-  return entryOfJson(json, `line ${number}`, { origin, warn });
+  return entryOfJson(json, `line ${number}`, source);
 }
 
 /** Reads a record of any supported program. Throws a usage error that starts with `where`. */

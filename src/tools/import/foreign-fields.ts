@@ -1,4 +1,4 @@
-import { type Hint, hinted, usageError } from "../../core/base/program-error.ts";
+import { hinted, usageError } from "../../core/base/program-error.ts";
 import type { Json } from "../../core/kv/arguments/json-text.ts";
 import { printJson } from "../../core/kv/arguments/json-text.ts";
 import { encodingOf, isBase64, looksEncoded, mayBeEncoded } from "./base64.ts";
@@ -27,25 +27,22 @@ const CONSUL_METADATA = [
   "partition",
 ];
 
-/** Unsupported Consul fields, each with its default value and a warning for non-default values. */
-const LOST_FROM_CONSUL = [
-  ["flags", 0, "Consul's flags are not imported"],
-  ["session", "", "the key is held by a Consul session, and becomes permanent"],
-  ["namespace", "default", "Consul's namespace is not imported"],
-  ["partition", "default", "Consul's partition is not imported"],
-] as const;
+/** Consul fields that kvd has no place for, each with its default value. */
+const LOST_FROM_CONSUL = { flags: 0, namespace: "default", partition: "default" };
 
-/** A placeholder for any etcd lease, since etcd's lease ids are meaningless here. */
+/** A placeholder for any etcd lease or Consul session, whose ids are meaningless here. */
 export const FOREIGN_LEASE = Number.MAX_SAFE_INTEGER;
 
 export type Origin = "kvd" | "consul" | "etcd";
 
-/** Warns that data is dropped or may be misinterpreted. The import continues. */
-export type Warn = (warning: string, hint?: Hint) => void;
+/** Reports something unusual in an input whose meaning is still clear. */
+export type Warn = (warning: string) => void;
 
 export interface RecordSource {
   /** The program that wrote the record. If undefined, it is inferred from the fields. */
   readonly origin: Origin | undefined;
+  /** Whether the format is a guess. If so, input with several possible meanings is refused. */
+  readonly isDetected: boolean;
   readonly warn: Warn;
 }
 
@@ -56,19 +53,22 @@ export interface RecordSource {
 export function ownFields(
   { members }: Extract<Json, { kind: "object" }>,
   where: string,
-  { origin, warn }: RecordSource,
+  { origin, isDetected }: RecordSource,
 ): Readonly<Record<string, unknown>> {
   const fields = new Map([...members].map(([name, { value }]) => [name, value]));
   const from = origin ?? originOf([...fields.keys()], where);
   // Consul always writes the flags directly before the value.
-  if (from === "consul" && origin === undefined && !/flags value/i.test([...fields.keys()].join(" ")))
-    warn(`${where} has Consul metadata, so it is read as a Consul record, whose value is base64`);
-  if (from === "consul") return consulFields(fields, (loss) => warn(`${where}: ${loss}`));
+  if (from === "consul" && origin === undefined && !/flags value|index/i.test([...fields.keys()].join(" ")))
+    throw hinted(
+      "consul",
+      usageError(`${where} has flags, so the values may be base64 from Consul; if not, remove that field`),
+    );
+  if (from === "consul") return consulFields(fields, where, isDetected);
   if (from === "etcd") return etcdFields(fields);
   refuseDumpWithoutValue(fields, where);
-  if (!isWrittenByKvd(fields))
-    for (const name of KVD_METADATA)
-      if (fields.has(name)) warn(`${where}: the field '${name}' is not imported`);
+  const lost = KVD_METADATA.find((name) => fields.has(name));
+  if (isDetected && lost !== undefined && !isWrittenByKvd(fields))
+    throw hinted("otherFields", usageError(`${where}: the field '${lost}' would be lost`));
   const isLeased = isGiven(fields.get("lease"));
   const own = [...fields].filter(
     ([name, value]) =>
@@ -110,8 +110,8 @@ function originOf(names: readonly string[], where: string): Origin {
   throw hinted("base64", usageError(message));
 }
 
-/** Recognizes a list whose records have lost their metadata, unless it is also a valid list for kvd. */
-export function originOfList(items: readonly Json[], warn: Warn): Origin | undefined {
+/** Recognizes a Consul list by the flags of some records. Throws a usage error if only its shape suggests a dump. */
+export function originOfList(items: readonly Json[]): Origin | undefined {
   const records = items.flatMap((item) => (item.kind === "object" ? item.members : []));
   const bare = records.filter((fields) => /^(?:key,value|value,key)$/i.test([...fields.keys()].join()));
   const values = bare.map((fields) => nativeOf((fields.get("value") ?? fields.get("Value"))?.value));
@@ -121,25 +121,28 @@ export function originOfList(items: readonly Json[], warn: Warn): Origin | undef
   // Nothing declares this list as a dump, so unpadded binary data is not enough.
   if (encodingOf(texts) !== "base64" || !texts.some(mayBeEncoded)) return undefined;
   if (!values.includes(null) && !bare.every((fields) => fields.has("Value"))) return undefined;
-  if (bare.every((fields) => looksEncoded(nativeOf(fields.get("key")?.value)))) {
-    warn("the list is read as an etcd export, whose keys and values are base64");
-    return "etcd";
-  }
-  warn("the list is read as a Consul export, whose values are base64");
-  return "consul";
+  const isEtcd = bare.every((fields) => looksEncoded(nativeOf(fields.get("key")?.value)));
+  throw hinted(
+    isEtcd ? "etcd" : "consul",
+    usageError("the entries look like base64, as in a reduced export"),
+  );
 }
 
-function consulFields(fields: ReadonlyMap<string, Json>, warn: Warn): Readonly<Record<string, unknown>> {
-  const own = [...fields].map(([name, value]) => [name.toLowerCase(), value] as const);
-  for (const [field, usual, loss] of LOST_FROM_CONSUL)
-    if (own.some(([name, value]) => name === field && (nativeOf(value) || usual) !== usual)) warn(loss);
-  return Object.fromEntries(
-    own
+function consulFields(
+  fields: ReadonlyMap<string, Json>,
+  where: string,
+  isDetected: boolean,
+): Readonly<Record<string, unknown>> {
+  const own = new Map([...fields].map(([name, value]) => [name.toLowerCase(), nativeOf(value)]));
+  for (const [field, usual] of Object.entries(LOST_FROM_CONSUL))
+    if (isDetected && (own.get(field) || usual) !== usual)
+      throw hinted("consulFields", usageError(`${where}: Consul's ${field} would be lost`));
+  return Object.fromEntries([
+    ...[...own]
       .filter(([name]) => !CONSUL_METADATA.includes(name))
-      .map(([name, value]) =>
-        name === "value" ? ["value_b64", isGiven(value) ? nativeOf(value) : ""] : [name, nativeOf(value)],
-      ),
-  );
+      .map(([name, value]) => (name === "value" ? ["value_b64", value ?? ""] : [name, value])),
+    ...(own.get("session") ? [["lease", FOREIGN_LEASE]] : []),
+  ]);
 }
 
 /** etcd omits empty values. */

@@ -178,8 +178,9 @@ export class Importer {
       throw hinted("otherValue", new ProgramError(message, { reason: "negative", code: "conflict" }));
     }
     if (held.expires === (ttlMs !== undefined)) return;
-    const stays = held.expires ? "will still expire" : "stays permanent";
-    this.#options.warn(`${showKey(key)} already has this value, and ${stays}`, "otherLifetime");
+    const stays = held.expires ? "expires" : "never expires";
+    const message = `already has this value, but ${stays}`;
+    throw hinted("otherValue", new ProgramError(message, { reason: "negative", code: "conflict" }));
   }
 
   async #heldAt(key: Uint8Array): Promise<KeyContent | undefined> {

@@ -1,20 +1,21 @@
-import { usageError } from "../../core/base/program-error.ts";
+import { hinted, usageError } from "../../core/base/program-error.ts";
 import type { ImportEntry } from "./entry.ts";
 import { entryOfFields } from "./entry-lines.ts";
-import type { Warn } from "./foreign-fields.ts";
+import type { RecordSource } from "./foreign-fields.ts";
 
 const COMMENT = /[^\S\n]*(?:#[^\n]*)?(?:\n|$)/y;
 /** The name, and the value: in quotes, where it may span lines, or the rest of the line. */
 const SETTING = /[^\S\n]*(?:export[^\S\n]+)?([^\s=#'"]+)[^\S\n]*=[^\S\n]*("[^"]*"|'[^']*'|`[^`]*`|[^\n#]*)/y;
 /** The syntax that a shell and dotenv read differently, by the value's first character. */
 const READ_DIFFERENTLY: Readonly<Record<string, RegExp>> = { "'": /(?!)/, '"': /[$`]|\\["nr\n]/, "`": /^/ };
-const SHELL_SYNTAX = /[\s$`\\'";&|<>()]|(?:^|:)~/;
+/** Other unquoted syntax, such as a space or `&`, assigns nothing in a shell, so such a file is meant for dotenv. */
+const SHELL_SYNTAX = /[$`\\'";]|^\(|\s\w+=|(?:^|:)~/;
 
 /**
- * Parses an environment file. Where the shell and dotenv disagree on a value, uses dotenv's and warns. Throws a usage
- * error if they disagree on where the value ends.
+ * Parses an environment file as dotenv does. Throws a usage error if a shell would end a value elsewhere, or if the format
+ * is a guess and a shell would read another value.
  */
-export function entriesOfEnv(text: string, warn: Warn): readonly ImportEntry[] {
+export function entriesOfEnv(text: string, { isDetected, warn }: RecordSource): readonly ImportEntry[] {
   const entries = new Map<string, ImportEntry>();
   for (let at = 0, line = 1; at < text.length; line++) {
     const where = `line ${line}`;
@@ -25,14 +26,15 @@ export function entriesOfEnv(text: string, warn: Warn): readonly ImportEntry[] {
     if (key !== undefined) {
       refuseUncertainEnd(whole, written, { remainder, where });
       if (entries.has(key)) warn(`${where}: ${key} is duplicated, so the last value is used`);
-      // In a shell, whitespace around `=` terminates the assignment.
-      const isSpaced = /^\s*(?:export\s+)?[^\s=]+(?:\s+=|=\s+\S)/.test(whole);
       const withoutDoubledBackslashes = written.startsWith('"')
         ? written.replaceAll("\\\\", "")
         : written.trimEnd();
-      if (isSpaced || (READ_DIFFERENTLY[written.charAt(0)] ?? SHELL_SYNTAX).test(withoutDoubledBackslashes))
-        warn(
-          `${where}: a shell would read ${key} differently from dotenv; it is imported as dotenv reads it; single quotes avoid that`,
+      if (isDetected && (READ_DIFFERENTLY[written.charAt(0)] ?? SHELL_SYNTAX).test(withoutDoubledBackslashes))
+        throw hinted(
+          "dotenv",
+          usageError(
+            `${where}: a shell would read ${key} differently from dotenv: write the intended value in single quotes`,
+          ),
         );
       entries.set(key, entryOfFields({ key, value: envValue(written.trimEnd()) }, where));
     }

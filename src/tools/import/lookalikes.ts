@@ -37,7 +37,7 @@ export function lookalikeOf(text: string): Lookalike | undefined {
   }
   if (!isProperties || /^[{[]|^[^=:!]*[,;\t|]/.test(first)) return undefined;
   return {
-    advice: "the input looks like a Java properties file, but is not read as one",
+    advice: "the input looks like a Java properties file",
     hint: "properties",
   };
 }

@@ -146,9 +146,6 @@
 - kvadm shard rebalance users/ --groups 6
 - kvadm shard merge users/
 
-# Not from a manual: 0.7.0 accepted this, and 0.8.0 did not.
-- KVD_OUTPUT=yaml kvcli lock job -- true
-
 # README.md. With n2 as the leader, the result does not depend on the speed of an election.
 - setup: kvadm failover --to n2
 - bin/kvadm dev kill n1; sleep 2; bin/kvadm status

@@ -1,7 +1,7 @@
 import t from "tap";
-import { hintedMessage, withHint } from "../../../src/cli/shared/program/hints.ts";
+import { hintedMessage } from "../../../src/cli/shared/program/hints.ts";
 import { entriesIn } from "../../../src/tools/import/entries.ts";
-import type { ImportFormat } from "../../../src/tools/import/format.ts";
+import { IMPORT_FORMATS, type ImportFormat } from "../../../src/tools/import/format.ts";
 
 /** Those of the last read. */
 const warnings: string[] = [];
@@ -13,12 +13,15 @@ async function read(text: string | Uint8Array, format?: ImportFormat) {
     for (let at = 5; at < bytes.length; at += 50_000) yield bytes.subarray(at, at + 50_000);
   }
   warnings.length = 0;
-  const source = await entriesIn(pieces(), (warning, hint) => warnings.push(withHint(warning, hint)), format);
+  const source = await entriesIn(pieces(), (warning) => warnings.push(warning), format);
   const found: string[] = [];
   for await (const { entry } of source.entries)
     found.push(`${Buffer.from(entry[0])}=${Buffer.from(entry[1])}`);
   return { format: source.format, found };
 }
+
+const refusal = (text: string, format?: ImportFormat) =>
+  read(text, format).then(() => "accepted", hintedMessage);
 
 const ETCD = `{"header":{"revision":4},"kvs":[{"key":"YQ==","create_revision":2,"mod_revision":2,"version":1,"value":"MQ=="}],"count":1}`;
 /** The output of `kvcli range -o json`. Key and value happen to be valid base64. */
@@ -55,7 +58,9 @@ t.test("the input format is detected from its beginning, and parsed accordingly"
     ["csv", "value\tkey\n1\ta\n", ["a=1"]],
     ["csv", 'key, value, TTL ms\na,"x, ""y""", 100\nb, 2,\n', ['a=x, "y"', "b=2"]],
     ["csv", 'a, "1,5"\nb, " 2"\n', ["a=1,5", "b= 2"]],
-    ["csv", "colour , green\nlevel  , 3\n", ["colour=green", "level=3"]],
+    ["csv", "level  , 3\ncolour , green\n", ["level=3", "colour=green"]],
+    ["csv", "app/color,green\n", ["app/color=green"]],
+    ["env", "A = two words\nURL=http://x/?a=1&b=2\n", ["A=two words", "URL=http://x/?a=1&b=2"]],
     ["csv", '"key","value","ttl_ms"\n"a","1",""\n', ["a=1"]],
     ["csv", "a,1\n   \nb,2\n", ["a=1", "b=2"]],
     ["csv", "constructor,1\nname,Ada\n", ["constructor=1", "name=Ada"]],
@@ -136,26 +141,36 @@ t.test("a format can be forced", async (t) => {
   await t.rejects(read("a,1\n", "jsonl"), /line 1 is not JSON/);
 });
 
-t.test("anything dropped, made permanent or read differently by a shell causes a warning", async (t) => {
+t.test(
+  "input with several possible meanings is refused, and the format that it names settles it",
+  async (t) => {
+    for (const [text, format, found] of [
+      ['[{"Key":"a","Flags":7,"Value":"MQ=="}]', "consul", ["a=1"]],
+      ['{"key":"a","value":"MQ==","flags":0}', "consul", ["a=1"]],
+      ['[{"Key":"a","Value":"MQ=="}]', "consul", ["a=1"]],
+      ['[{"Key":"a","Value":"AAEC"}]', "consul", ["a=\x00\x01\x02"]],
+      ['[{"key":"a","value":"MQ=="},{"key":"b/","value":null}]', "consul", ["a=1", "b/="]],
+      ['{"key":"a","value":"1","version":"2.4"}', "jsonl", ["a=1"]],
+      ['{"key":"a","value":"1","revision":"beta"}', "jsonl", ["a=1"]],
+      ["A=$HOME/x\n", "env", ["A=$HOME/x"]],
+      ["export A=1 B=2\n", "env", ["A=1 B=2"]],
+      ['A="a\\"\n', "env", ["A=a\\"]],
+      ['A="one\\ntwo"\n', "env", ["A=one\ntwo"]],
+      ["Setting,Default\nport,80\n", "csv", ["Setting=Default", "port=80"]],
+      ["option;current setting\nport;80\n", "csv", ["option=current setting", "port=80"]],
+    ] as const) {
+      t.match(await refusal(text), new RegExp(`--format (?:json or )?${format}`), text);
+      t.same([(await read(text, format)).found, warnings], [found, []], text);
+    }
+  },
+);
+
+t.test("unusual input with a clear meaning causes a warning", async (t) => {
   for (const [text, found, says] of [
-    ['[{"Key":"a","Flags":7,"Value":"MQ=="}]', ["a=1"], /^entry 1: Consul's flags are not/],
-    [
-      '[{"Key":"a","Flags":0,"Value":"MQ==","Session":"4c-a1"}]',
-      ["a=1"],
-      /Consul session, and becomes permanent/,
-    ],
-    ['{"key":"a","value":"1","version":"2.4"}', ["a=1"], /^line 1: the field 'version' is not imported/],
     ["b,\nkey,value\na,1\n", ["a=1"], /^line 1 is above the header/],
     ["A=1\nA=2\n", ["A=2"], /^line 2: A is duplicated/],
-    ["A=$HOME/x\n", ["A=$HOME/x"], /^line 1: a shell would read A differently/],
-    ["A= b\n", ["A=b"], /a shell would read/],
-    ['A="a\\"\n', ["A=a\\"], /a shell would read/],
-    ['{"key":"a","value":"MQ==","flags":0}', ["a=1"], /is read as a Consul record/],
-    ['{"key":"a","value":"1","revision":"beta"}', ["a=1"], /'revision' is not imported/],
     ['{"header":{"revision":"5","title":"x"}}', [], /etcd export, but has no keys/],
     ['{"records":[],"revision":7}', [], /'records' is read as the list of entries, and is empty/],
-    ["A=two words\n", ["A=two words"], /a shell would read/],
-    ['A="one\\ntwo"\n', ["A=one\ntwo"], /a shell would read/],
   ] as const) {
     t.same((await read(text)).found, found, text);
     t.match(warnings, { length: 1, 0: says }, text);
@@ -206,12 +221,10 @@ empty`;
   await t.rejects(read("\na=\\user", "properties"), /line 2: \\u requires four/);
 });
 
-t.test("a detected environment file gets a warning if Java would read other values", async (t) => {
+t.test("a detected environment file is refused if Java would read other values", async (t) => {
   for (const text of ["url=a\\:b", "a=\\u00e9", 'a.b="x"', "a.b=x #y", `${"#\n".repeat(99_000)}a=\\=`]) {
-    await read(`first=1\n${text}`);
-    t.match(warnings[0], /Java properties/, text.slice(-20));
-    await read(text, "env");
-    t.notMatch(warnings.join(), /Java/);
+    t.match(await refusal(`first=1\n${text}`), /Java properties.*--format properties/, text.slice(-20));
+    t.equal(await refusal(text, "env"), "accepted");
   }
   for (const text of ["a.b=1\nc.d=2", "key,value\na.b:c,1\n"]) {
     await read(text);
@@ -219,20 +232,15 @@ t.test("a detected environment file gets a warning if Java would read other valu
   }
 });
 
-t.test("a Consul list without flags is decoded, or gets a warning if it may be text", async (t) => {
+t.test("a list is decoded only if Consul's metadata identifies it", async (t) => {
   const bare = '{"key":"a","value":"MQ=="}';
-  for (const [text, found, says] of [
-    ['[{"Key":"a","Value":"MQ=="}]', ["a=1"], /Consul/],
-    ['[{"Key":"a","Value":"MQ==","ModifyIndex":4}]', ["a=1"], /Consul/],
-    [`[${bare},{"key":"b/","value":null}]`, ["a=1", "b/="], /Consul/],
-    [`[${bare},{"key":"b","flags":0,"value":"Mg=="}]`, ["a=1", "b=2"], /^$/],
-    [`[${bare}]`, ["a=MQ=="], /look like base64/],
-    [`[${bare},{"key":"b","value":"x"}]`, ["a=MQ==", "b=x"], /^$/],
-    ['[{"key":"a","value":"true"}]', ["a=true"], /^$/],
-  ] as const) {
-    t.same((await read(text)).found, found, text);
-    t.match(warnings.join(), says, text);
-  }
+  for (const [text, found] of [
+    ['[{"Key":"a","Value":"MQ==","ModifyIndex":4}]', ["a=1"]],
+    [`[${bare},{"key":"b","flags":0,"value":"Mg=="}]`, ["a=1", "b=2"]],
+    [`[${bare},{"key":"b","value":"x"}]`, ["a=MQ==", "b=x"]],
+    ['[{"key":"a","value":"true"}]', ["a=true"]],
+  ] as const)
+    t.same([(await read(text)).found, warnings], [found, []], text);
   t.same([(await read(`[${bare}]`, "json")).found, warnings], [["a=MQ=="], []]);
 });
 
@@ -255,24 +263,26 @@ const SHAPES: Readonly<Record<string, (pairs: readonly Pair[]) => string>> = {
   tsv: rows(({ key, value }) => `${key}\t${value ?? ""}`),
 };
 
-t.test("a reduced dump gets one warning, whose option decodes it", async (t) => {
-  const advice = () => warnings.filter((warning) => !warning.includes("no key,value header"));
+t.test("a reduced dump is refused, and a format decodes it or keeps it unchanged", async (t) => {
   for (const [name, shape] of Object.entries(SHAPES))
     for (const origin of ["etcd", "consul"] as const)
       for (const length of [1, 100, 101]) {
         const title = `${length} from ${origin} as ${name}`;
         const keys = Array.from({ length }, (_, index) => `app/${index}`);
         const pairs = keys.map((key) => ({ key: origin === "etcd" ? btoa(key) : key, value: btoa("one") }));
-        const { format, found } = await read(shape(pairs));
+        const advice = await refusal(shape(pairs));
+        t.match(advice, new RegExp(`--format ${origin} decodes them$`), title);
+        const format = IMPORT_FORMATS.find((one) => advice.includes(`the format ${one} `));
         t.same(
-          found,
+          (await read(shape(pairs), format)).found,
           pairs.map(({ key, value }) => `${key}=${value}`),
           title,
         );
-        t.match(advice().join("\n"), new RegExp(`^.*--format ${origin} decodes them$`), title);
-        t.same([await read(shape(pairs), format), advice()], [{ format, found }, []], title);
-        const decoded = { format: origin, found: keys.map((key) => `${key}=one`) };
-        t.same([await read(shape(pairs), origin), advice()], [decoded, []], title);
+        t.same(
+          await read(shape(pairs), origin),
+          { format: origin, found: keys.map((key) => `${key}=one`) },
+          title,
+        );
       }
 });
 
@@ -281,14 +291,13 @@ t.test("an empty value does not make an etcd dump pass for Consul's", async (t) 
     { key: "YQ==", value: null },
     { key: "Yg==", value: "MQ==" },
   ];
-  t.same((await read(JSON.stringify(pairs))).found, ["a=", "b=1"]);
-  t.match(warnings.join(), /read as an etcd export/);
+  t.match(await refusal(JSON.stringify(pairs)), /--format etcd/);
   t.match(await read(jsonLines(pairs)).catch(hintedMessage), /line 1 has no value.*--format etcd/);
   for (const name of ["jsonLines", "list", "object"])
     t.same((await read(SHAPES[name]?.(pairs) ?? "", "etcd")).found, ["a=", "b=1"], name);
 });
 
-t.test("text, and values whose encoding is known, get no base64 warning", async (t) => {
+t.test("text, and values whose encoding is known, are not taken for base64", async (t) => {
   for (const text of [
     jsonLines([
       { key: "mode", value: "true" },
@@ -314,50 +323,36 @@ t.test("lines that are declared as a dump must be one", async (t) => {
   await t.rejects(read("", "etcd"), /not JSON/);
 });
 
-t.test("a map of plain text is stored as it is, even if it is declared as a dump", async (t) => {
+t.test("a map of plain text is refused if it is declared as a dump", async (t) => {
   for (const format of ["etcd", "consul"] as const)
-    for (const port of ["db.local", 8080, "8080", true]) {
-      t.same((await read(JSON.stringify({ "db/port": port }), format)).found, [`db/port=${port}`]);
-      t.match(warnings, [/stored without decoding/]);
-    }
-  t.same((await read('{"user":"root","env":"prod"}', "consul")).found.toSorted(), ["env=prod", "user=root"]);
-  t.match(warnings, [/stored without decoding/]);
+    for (const port of ["db.local", 8080, "8080", true])
+      t.match(await refusal(JSON.stringify({ "db/port": port }), format), /--format json stores it/);
 });
 
 t.test("a reduced Consul dump of binary values is decoded", async (t) => {
-  t.same((await read('[{"Key":"a","Value":"AAEC"}]')).found, ["a=\x00\x01\x02"]);
   t.same((await read('{"a":"AAEC"}', "consul")).found, ["a=\x00\x01\x02"]);
 });
 
-t.test("the values of an object or a list decide together whether they are decoded", async (t) => {
+t.test("the values of an object decide together whether they are decoded", async (t) => {
   const secret = "q83vEjRWeJCrze8SNFZ4kKvN7xI0VniQ";
-  const outcome = (input: unknown, values: readonly string[], format?: ImportFormat) =>
-    read(JSON.stringify(input), format).then(
-      ({ found }) =>
-        found.join() === values.map((value, at) => `k${at}=${value}`).join() ? "text" : "decoded",
-      () => "refused",
-    );
   const words = ["prod", "WARN", "Info", "User", "8080", "readOnly", "/var/log", "3f786850e387550f"];
-  for (const [values, ofObject, ofList] of [
-    ...words.map((word) => [[word], "text", "refused"] as const),
-    [words, "text", "refused"],
-    [["xK9mQ2vL", "MariaDB1", "iPadOS17"], "text", "refused"],
-    [["DynamoDB", "prod", "10Gi", "IPv6", "myDB", "OAuth2ID"], "text", "refused"],
-    [["5pel5pys", "ODA4MA=="], "decoded", "decoded"],
-    [["5pel", "MQ=="], "decoded", "decoded"],
-    [["5420"], "text", "refused"],
-    [["MQ==", "db.local"], "text", "refused"],
-    ...["MQ==", "b25l", "REVW", "AAEC", "5pel5pys", "5pel5pys6Kqe5pel6KqeQUJD"].map(
-      (one) => [[one], "decoded", "decoded"] as const,
+  for (const [values, outcome] of [
+    ...words.map((word) => [[word], "plain text"] as const),
+    [words, "plain text"],
+    [["xK9mQ2vL", "MariaDB1", "iPadOS17"], "plain text"],
+    [["DynamoDB", "prod", "10Gi", "IPv6", "myDB", "OAuth2ID"], "plain text"],
+    [["5pel5pys", "ODA4MA=="], "accepted"],
+    [["5pel", "MQ=="], "accepted"],
+    [["5420"], "plain text"],
+    [["MQ==", "db.local"], "plain text"],
+    ...["MQ==", "b25l", "REVW", "AAEC", "5pel5pys", "5pel5pys6Kqe5pel6KqeQUJD", secret].map(
+      (one) => [[one], "accepted"] as const,
     ),
-    [[secret], "decoded", "refused"],
-    [[secret, ""], "decoded", "refused"],
-    [[secret, "MQ==", "prod"], "decoded", "decoded"],
-    [["MQ==", "prod"], "refused", "refused"],
+    [[secret, ""], "accepted"],
+    [[secret, "MQ==", "prod"], "accepted"],
+    [["MQ==", "prod"], "both base64 and plain words"],
   ] as const) {
     const object = Object.fromEntries(values.map((value, at) => [`k${at}`, value]));
-    const list = values.map((value, at) => ({ Key: `k${at}`, Value: value }));
-    const outcomes = [await outcome(object, values, "consul"), await outcome(list, values)];
-    t.same(outcomes, [ofObject, ofList], values.join());
+    t.match(await refusal(JSON.stringify(object), "consul"), outcome, values.join());
   }
 });

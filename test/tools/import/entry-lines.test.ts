@@ -5,9 +5,11 @@ import { entryOfLine } from "../../../src/tools/import/entry-lines.ts";
 import { FOREIGN_LEASE } from "../../../src/tools/import/foreign-fields.ts";
 import { fc } from "../../framework/fast-check.ts";
 
+const SOURCE = { origin: undefined, isDetected: true, warn: () => {} };
+
 const read = (text: string) =>
   text.split("\n").flatMap((line, index) => {
-    const entry = entryOfLine({ bytes: Buffer.from(line), number: index + 1 }, () => {});
+    const entry = entryOfLine({ bytes: Buffer.from(line), number: index + 1 }, SOURCE);
     return entry === undefined ? [] : [entry];
   });
 
@@ -45,7 +47,7 @@ t.test("an invalid line is refused with its number, and nothing is guessed", asy
     ['{"key":"a","value":"b","ttl_ms":-1}', "has a ttl_ms that is not a non-negative integer in ms"],
   ] as const)
     t.throws(() => read(`{"key":"a","value":"b"}\n${line}`), { message: `line 2 ${flaw}` }, line);
-  t.throws(() => entryOfLine({ bytes: Uint8Array.of(0xff), number: 1 }, () => {}), /line 1 is not UTF-8/);
+  t.throws(() => entryOfLine({ bytes: Uint8Array.of(0xff), number: 1 }, SOURCE), /line 1 is not UTF-8/);
 });
 
 t.test("records printed by other interfaces and programs are read too", async (t) => {
@@ -61,6 +63,7 @@ t.test("records printed by other interfaces and programs are read too", async (t
     ],
     ['{"key":"a","value":12345678901234567890.10}', "a", "12345678901234567890.10", {}],
     ['{"key":"a","value":{"b": [true]}}', "a", '{"b":[true]}', {}],
+    ['{"Key":"a","Flags":0,"Value":"MQ==","Session":"4c-a1"}', "a", "1", { leaseId: FOREIGN_LEASE }],
     ['{"key":"app/a","flags":0,"value":"MQ=="}', "app/a", "1", {}],
     ['{"Key":"a","Flags":0,"Value":null,"LockIndex":0,"CreateIndex":1,"ModifyIndex":1}', "a", "", {}],
     ['{"key":"YQ==","create_revision":2,"mod_revision":2,"version":1,"value":"MQ=="}', "a", "1", {}],
@@ -86,13 +89,13 @@ t.test("any entry comes back from its line", async (t) => {
   fc.assert(
     fc.property(fc.uint8Array(), fc.uint8Array(), lifetime, (key, value, lives) => {
       const line = lineOfEntry([key, value, lives]);
-      const entry = entryOfLine({ bytes: Buffer.from(line), number: 1 }, () => {});
+      const entry = entryOfLine({ bytes: Buffer.from(line), number: 1 }, SOURCE);
       t.same(entry, [Buffer.from(key), Buffer.from(value), lives]);
     }),
   );
   const short = Buffer.from('{"key":"a","value":"","ttl_ms":0}');
   t.same(
-    entryOfLine({ bytes: short, number: 1 }, () => {})?.[2],
+    entryOfLine({ bytes: short, number: 1 }, SOURCE)?.[2],
     { ttlMs: 100 },
     "nothing shorter can be asked for",
   );

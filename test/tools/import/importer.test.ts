@@ -19,7 +19,13 @@ class FakeStore {
     const value = this.values.get(String(Buffer.from(key)));
     const record =
       value === undefined ? undefined : { value, createRevision: 1, modRevision: 1, version: 1, leaseId: 0 };
-    return { ...ANSWERED, record, timeLeftMs: undefined, level: "linearizable", stalenessMs: undefined };
+    return {
+      ...ANSWERED,
+      record,
+      timeLeftMs: this.lifetimes.get(String(Buffer.from(key))),
+      level: "linearizable",
+      stalenessMs: undefined,
+    };
   };
 
   readonly put = async (

@@ -18,7 +18,7 @@ import {
 import { awaitMembers, hasLeader, type PolledMember } from "../../../tools/monitor/poll.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
-import { print, printResult } from "../../shared/program/output.ts";
+import { print, printResult, warn } from "../../shared/program/output.ts";
 import { interrupted, ownPrefix, timeoutOf, withClient } from "../../shared/session/session.ts";
 import { keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { wrapped } from "../../shared/terminal/physical-lines.ts";
@@ -106,7 +106,7 @@ function spaceLimitFor(
   const space = spaceLimit(members, setBytes);
   if (!run.args.has("max-sets") || !hasSpaceFor(members, setBytes, sets)) return space;
   if (space !== undefined && space.sets < sets)
-    print(run, { note: `kvcli: warning: ${sets} sets may use much of the free space on ${space.node}\n` });
+    warn(run, `${sets} sets may use much of the free space on ${space.node}`);
   return undefined;
 }
 
@@ -168,8 +168,9 @@ async function removeKeys({ session: _, ...run }: Run, prefix: Uint8Array): Prom
     await withClient(run, (client) => client.deleteRange({ prefix }));
   } catch (error) {
     if (!(error instanceof KvdError)) throw error;
-    run.terminal.err(
-      `kvcli: the benchmark keys may remain: ${error.message}\nkvcli: delete them with: kvcli del --prefix '${Buffer.from(prefix)}'\n`,
+    warn(
+      run,
+      `the benchmark keys may remain: ${error.message}; delete them with: kvcli del --prefix '${Buffer.from(prefix)}'`,
     );
   }
 }
@@ -187,9 +188,10 @@ function report(run: Run, plan: BenchPlan, { phases, sets }: Measured, space?: S
     note(`the sets ended early, at their limit of ${sets}; increase it with --max-sets`);
   for (const { operation, errors, firstError } of phases) {
     if (firstError instanceof Error)
-      note(`${errors} ${operation}s failed, the first with: ${firstError.message}`);
+      warn(run, `${errors} ${operation}s failed, the first with: ${firstError.message}`);
     else if (errors > 0)
-      note(
+      warn(
+        run,
         `${errors} ${operation}s were never sent, because all clients were busy; lower --rate, or raise --clients`,
       );
   }

@@ -11,23 +11,27 @@ import { ConfirmedChangeError } from "../../shared/program/error-report.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { print } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
-import { withClient } from "../../shared/session/session.ts";
 import { keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { demandYes } from "../../shared/terminal/confirmation.ts";
-import { fencedOptionsOf } from "../data/data-options.ts";
+import { emptyBoundMistake, fencedOptionsOf } from "../data/data-options.ts";
+import { withPrefixClient } from "../data/prefix-client.ts";
 import { restoreCommandLine } from "../past/restore-command.ts";
 
 const LIMIT_MAX = 1_000_000_000;
 /** Options that apply only to a range. */
 export const RANGE_GUARDS = ["dry-run", "yes", "expect-count", "limit"] as const;
 
-export const INTERVAL_OPTIONS: Readonly<Record<string, Options>> = {
-  prefix: { type: "string", describe: "delete all keys with this prefix; '' matches every key" },
-  range: { type: "string", nargs: 2, describe: "delete keys from A (inclusive) to B (exclusive)" },
-};
+/** The options that `intervalOf` reads. */
+export function intervalOptions(action: "delete" | "restore"): Readonly<Record<string, Options>> {
+  return {
+    prefix: { type: "string", describe: `${action} all keys with this prefix` },
+    range: { type: "string", nargs: 2, describe: `${action} keys from A (inclusive) to B (exclusive)` },
+    all: { type: "boolean", describe: `${action} every key; with --range, allow '' as its start` },
+  };
+}
 
 export const RANGE_OPTIONS: Readonly<Record<string, Options>> = {
-  ...INTERVAL_OPTIONS,
+  ...intervalOptions("delete"),
   "dry-run": { type: "boolean", describe: "only show what would be deleted" },
   yes: { type: "boolean", alias: "y", describe: "delete the range without confirmation" },
   "expect-count": {
@@ -45,21 +49,22 @@ interface RangeSummary {
 }
 
 export function namesRange(args: Arguments): boolean {
-  return args.has("prefix") || args.has("range");
+  return args.has("prefix") || args.has("range") || args.has("all");
 }
 
 /** Deletes a range. On a terminal it asks for confirmation first. */
 export async function deleteRange(run: Run): Promise<Result> {
   const { args } = run;
   const options = rangeOptionsOf(args);
-  if (args.flag("dry-run")) return withClient(run, async (client) => dryRun(await held(client, options)));
+  if (args.flag("dry-run"))
+    return withPrefixClient(run, async (client) => dryRun(await held(client, options)));
   const isGuarded = args.flag("yes") || options.expectedCount !== undefined;
   if (!isGuarded && !run.terminal.isInteractive) {
     throw usageError(
       "deleting a range needs --yes or --expect-count N in non-interactive mode; --dry-run shows what would be deleted",
     );
   }
-  return withClient(run, async (client) => {
+  return withPrefixClient(run, async (client) => {
     const { count, revision, more, before } = await (isGuarded
       ? client.deleteRange(options)
       : deleteConfirmed(run, client, options));
@@ -105,10 +110,15 @@ export function intervalOf(args: Arguments): IntervalOptions {
   const [start, end, ...others] = args.texts("range");
   if (prefix !== undefined && start !== undefined)
     throw usageError("--prefix and --range are mutually exclusive");
-  if (prefix !== undefined) return { prefix: keyBoundOf(args, prefix) };
-  if (start === undefined || end === undefined || others.length > 0)
+  if (args.has("range") && (start === undefined || end === undefined || others.length > 0))
     throw usageError("--range takes two keys: the start and the exclusive end");
-  return { start: keyBoundOf(args, start), end: keyBoundOf(args, end) };
+  const interval =
+    start === undefined || end === undefined
+      ? { prefix: keyBoundOf(args, prefix ?? "") }
+      : { start: keyBoundOf(args, start), end: keyBoundOf(args, end) };
+  const mistake = emptyBoundMistake(Object.values(interval), args.flag("all"));
+  if (mistake !== undefined) throw usageError(mistake);
+  return interval;
 }
 
 async function held(client: Client, options: DeleteRangeOptions): Promise<RangeSummary> {

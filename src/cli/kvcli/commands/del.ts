@@ -60,7 +60,7 @@ async function del(run: Run): Promise<Result> {
   if (namesRange(run.args)) return deleteRange(run);
   if (run.args.texts("keys").length === 0)
     throw usageError(
-      "no key specified; pass keys, or a range with --prefix or --range; see kvcli del --help",
+      "no key specified; pass keys, or a range with --prefix, --range or --all; see kvcli del --help",
     );
   const idle = RANGE_GUARDS.find((name) => run.args.has(name));
   if (idle !== undefined) throw usageError(`--${idle} requires --prefix or --range`);

@@ -9,9 +9,10 @@ import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { printForPeople, printResult, tableText } from "../../shared/program/output.ts";
 import type { Result, Text } from "../../shared/program/result.ts";
-import { ownPrefix, withClient } from "../../shared/session/session.ts";
+import { ownPrefix } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { authorText } from "../data/change-lines.ts";
+import { withPrefixClient } from "../data/prefix-client.ts";
 import { jsonMetadata, jsonRecord } from "../data/record-text.ts";
 import { SECRETS_OPTION } from "../kube/options.ts";
 import { differenceFields, differenceLine, indented, valueLines } from "../past/difference-lines.ts";
@@ -70,7 +71,7 @@ async function diff(run: Run): Promise<ExitCode> {
     const lines = objectLines(run, one.before, one.after);
     return lines ? indented(lines, args.flag("full")) : valueLines(one, args.flag("full"));
   };
-  return withClient(run, async (client) => {
+  return withPrefixClient(run, async (client) => {
     const prefix = named ?? (await ownPrefix(run, client));
     const onProgress = (key: Uint8Array): void => report.onProgress(key);
     const found = await client.diff({ prefix, from, ...(to !== undefined && { to }), keysOnly, onProgress });

@@ -6,10 +6,11 @@ import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import { formatBytes } from "../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
-import { ownPrefix, withClient } from "../../shared/session/session.ts";
+import { ownPrefix } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { READ_OPTIONS, readOptionsOf } from "../data/data-options.ts";
+import { withPrefixClient } from "../data/prefix-client.ts";
 
 const HEADER = ["KEYS", "BYTES", "OLD-VALUES", "OLD-BYTES"];
 
@@ -69,7 +70,7 @@ async function du(run: Run): Promise<Result> {
         progress.show(undefined, `${keys} keys and ${historyValues} old values so far`);
     },
   };
-  const root = await withClient(run, async (client) =>
+  const root = await withPrefixClient(run, async (client) =>
     client.usage({ ...options, prefix: named ?? (await ownPrefix(run, client)) }),
   ).finally(() => progress.clear());
   const lines = [{ usage: root, name: showKey(root.name) || "(all keys)" }, ...linesBelow(root, "  ")];

@@ -3,11 +3,13 @@ import { lineOfEntry } from "../../../tools/import/entry.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { ownPrefix, withClient } from "../../shared/session/session.ts";
+import { print, warn } from "../../shared/program/output.ts";
+import { ownPrefix } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { PAGE_OPTIONS, pageOf, READ_OPTIONS, REVISION_OPTION, readOptionsOf } from "../data/data-options.ts";
 import { pagesUpTo } from "../data/pages-up-to.ts";
+import { withPrefixClient } from "../data/prefix-client.ts";
 import { pastOf, tellRevisionAt } from "../past/points.ts";
 
 /** `kvcli export [PREFIX]`: writes keys in the format of `kvcli import`. */
@@ -34,7 +36,7 @@ async function exportKeys(run: Run): Promise<ExitCode> {
   const progress = new ProgressLine(terminal, () => performance.now());
   let count = 0;
   const revisions: { first?: number; last?: number } = {};
-  await withClient(run, async (client) => {
+  await withPrefixClient(run, async (client) => {
     const { limit, ...interval } = args.optionalText("prefix")
       ? named
       : pageOf(args, await ownPrefix(run, client));
@@ -54,14 +56,11 @@ async function exportKeys(run: Run): Promise<ExitCode> {
   });
   progress.clear();
   const past = ["rev", "at"].find((name) => args.has(name));
-  const caveat =
-    past === undefined ? "" : `; with --${past} they have no time to live, so an import makes them permanent`;
-  if (run.args.flag("quiet")) return EXIT_CODES.done;
-  terminal.err(`kvcli: ${count} keys exported${caveat}\n`);
-  if (past === undefined && revisions.first !== revisions.last)
-    terminal.err(
-      "kvcli: the store changed during the export, which may mix several states; --at or --rev exports one\n",
-    );
+  print(run, { note: `kvcli: ${count} keys exported\n` });
+  if (past !== undefined)
+    warn(run, `with --${past} the keys have no time to live, so an import makes them permanent`);
+  else if (revisions.first !== revisions.last)
+    warn(run, "the store changed during the export, which may mix several states; --at or --rev exports one");
   return EXIT_CODES.done;
 }
 

@@ -2,13 +2,15 @@ import { once } from "node:events";
 import type { Client } from "../../../client/client.ts";
 import type { Lock } from "../../../client/locks/lock.ts";
 import { KvdError } from "../../../core/base/errors.ts";
-import { ProgramError } from "../../../core/base/program-error.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { runHeld } from "../../../system/processes/held-command.ts";
 import { EndSignals, onSignals, SERVICE_SIGNALS } from "../../../system/processes/signals.ts";
 import type { Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { warn } from "../../shared/program/output.ts";
 import { withClient } from "../../shared/session/session.ts";
+import { jobEnvironment } from "./job-environment.ts";
 
 /** A held lock, or the leadership of an election. */
 export interface HeldLock {
@@ -27,13 +29,18 @@ export async function holdDuring(
   words: readonly string[],
   acquire: (client: Client, signal: AbortSignal) => Promise<HeldLock>,
 ): Promise<ExitCode> {
+  const isService = words.length > 0 || run.args.flag("until-signal");
+  if (!isService && run.terminal.isInputNull?.())
+    throw usageError(
+      "there is no command, and the empty input would release it immediately: specify a command after --, or hold it with --until-signal",
+    );
+  const job = { words, inherited: words.length === 0 ? {} : await jobEnvironment(run) };
   const interruption = new EndSignals();
   // A reload signal sent to every instance of a service must not kill the waiting ones.
-  const isService = words.length > 0 || run.args.flag("until-signal");
   const stopIgnoring = onSignals(isService ? SERVICE_SIGNALS : [], () => undefined);
   try {
     return await withClient(run, async (client) =>
-      hold(run, await acquire(client, interruption.signal), words, interruption),
+      hold(run, await acquire(client, interruption.signal), job, interruption),
     );
   } catch (error) {
     if (interruption.status !== undefined && !(error instanceof ProgramError)) return interruption.status;
@@ -44,10 +51,15 @@ export async function holdDuring(
   }
 }
 
+interface HeldJob {
+  readonly words: readonly string[];
+  readonly inherited: Run["terminal"]["environment"];
+}
+
 async function hold(
   run: Run,
   held: HeldLock,
-  words: readonly string[],
+  { words, inherited }: HeldJob,
   interruption: EndSignals,
 ): Promise<ExitCode> {
   const { lock } = held;
@@ -56,10 +68,10 @@ async function hold(
   let isOverdue = false;
   try {
     if (words.length === 0) {
-      await holdWithoutCommand(run, held, AbortSignal.any([lost, interruption.signal]));
+      await holdWithoutCommand(run, AbortSignal.any([lost, interruption.signal]));
     } else {
       const environment = {
-        ...run.terminal.environment,
+        ...inherited,
         KVD_LOCK: Buffer.from(lock.key).toString(),
         KVD_FENCE: `${lock.token}`,
         KVD_LEASE: `${lock.leaseId}`,
@@ -67,7 +79,7 @@ async function hold(
       const heldForMs = (): number => lock.heldForMs;
       const leavesRunning = run.args.flag("leave-running");
       const onGuardReplaced = (signal: string): void =>
-        run.terminal.err(`kvcli: the command's guard process was killed by ${signal}; started a new one\n`);
+        warn(run, `the command's guard process was killed by ${signal}; started a new one`);
       const command = { words, environment, lost, heldForMs, interruption, leavesRunning, onGuardReplaced };
       const end = await runHeld(command);
       ({ status, isOverdue } = end);
@@ -82,28 +94,20 @@ async function hold(
   throw new ProgramError(`${held.title} was lost${why}`, { reason: "lost", code: "lost" });
 }
 
-async function holdWithoutCommand(
-  { args, terminal }: Run,
-  { title }: HeldLock,
-  end: AbortSignal,
-): Promise<void> {
+async function holdWithoutCommand({ args, terminal }: Run, end: AbortSignal): Promise<void> {
   if (args.flag("until-signal")) {
     if (!end.aborted) await once(end, "abort");
     return;
   }
-  if (terminal.isInputNull?.())
-    terminal.err(
-      `kvcli: ${title} is released immediately, because the input is empty, as in a background job. ` +
-        "Hold it with --until-signal, or specify a command after --\n",
-    );
   await terminal.whenInputEnds(end);
 }
 
 function tellLeftovers(run: Run, { title }: HeldLock, leftovers: readonly string[]): void {
   if (leftovers.length === 0) return;
-  run.terminal.err(
-    `kvcli: terminated ${leftovers.join(", ")}, which the command had left running: ${title} covers all of its child processes. ` +
-      "Let the command wait for it, or leave it running with --leave-running\n",
+  warn(
+    run,
+    `terminated ${leftovers.join(", ")}, which the command had left running: ${title} covers all of its child processes. ` +
+      "Let the command wait for it, or leave it running with --leave-running",
   );
 }
 
@@ -113,6 +117,6 @@ async function release(run: Run, held: HeldLock): Promise<void> {
     await held.release();
   } catch (error) {
     if (!(error instanceof KvdError)) throw error;
-    run.terminal.err(`kvcli: ${held.title} will be released when its lease expires: ${error.message}\n`);
+    warn(run, `${held.title} will be released when its lease expires: ${error.message}`);
   }
 }

@@ -1,18 +1,18 @@
 import type { Options } from "yargs";
 import { usageError } from "../../../core/base/program-error.ts";
-import { filePieces } from "../../../system/files/text-file.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import { shortened } from "../../../system/text/shortened.ts";
 import type { ImportEntry } from "../../../tools/import/entry.ts";
-import { IMPORT_FORMATS, type ImportFormat } from "../../../tools/import/format.ts";
+import type { ImportFormat } from "../../../tools/import/format.ts";
 import type { ImportMode, Tally } from "../../../tools/import/importer.ts";
 import { Importer, refuseInvalid } from "../../../tools/import/importer.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
+import { warn } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { FENCE_OPTION, fencedOptionsOf } from "../data/data-options.ts";
-import { warningsOf } from "../data/import-warnings.ts";
+import { FORMAT_OPTION, importSourceOf } from "../data/import-source.ts";
 
 /** The number of parsed entries that a dry run shows. */
 const SHOWN_KEYS = 5;
@@ -33,11 +33,7 @@ export const importCommand: Command = {
     ...MODE_OPTIONS,
     ...FENCE_OPTION,
     file: { alias: "f", type: "string", describe: "read this file instead of stdin" },
-    format: {
-      type: "string",
-      choices: IMPORT_FORMATS,
-      describe: "the input format; detected by default",
-    },
+    ...FORMAT_OPTION,
   },
   examples: [
     ["$0 import < all.jsonl", "stop if a key already exists with a different value"],
@@ -58,19 +54,11 @@ async function importKeys(run: Run): Promise<Result> {
   const isQuiet = run.args.flag("quiet");
   const progress = new ProgressLine(run.terminal, () => performance.now());
   const first: ImportEntry[] = [];
-  const { entriesIn } = await import("../../../tools/import/entries.ts");
-  const warn = warningsOf(run);
-  const { entries, format } = await entriesIn(piecesOf(run), warn, formatOption(run));
-  if (
-    format === "env" &&
-    formatOption(run) === undefined &&
-    run.args.optionalText("file")?.endsWith(".properties")
-  )
-    warn("the file is named like a Java properties file, but is read as an environment file", "properties");
+  const { entries, format } = await importSourceOf(run);
   // A document is already in memory, so check all its entries before writing any.
   if (Array.isArray(entries)) for (const { entry, where } of entries) refuseInvalid(entry, where);
   const tally = await withClient(run, async (client) => {
-    const importer = new Importer(client, { mode, isDryRun, change, warn });
+    const importer = new Importer(client, { mode, isDryRun, change, warn: (message) => warn(run, message) });
     try {
       for await (const { entry, where } of entries) {
         await importer.add(entry, where);
@@ -85,15 +73,6 @@ async function importKeys(run: Run): Promise<Result> {
     }
   }).finally(() => progress.clear());
   return resultOf({ ...tally, format, first: isDryRun ? first : undefined });
-}
-
-function formatOption({ args }: Run): ImportFormat | undefined {
-  return IMPORT_FORMATS.find((name) => name === args.optionalText("format"));
-}
-
-function piecesOf({ args, terminal }: Run): AsyncIterable<Uint8Array> {
-  const file = args.optionalText("file");
-  return file === undefined || file === "-" ? terminal.input() : filePieces(file);
 }
 
 function modeOf({ args }: Run): ImportMode {

@@ -7,6 +7,7 @@ import { formatTable } from "../../../system/text/table.ts";
 import { Latencies } from "../../../tools/load/loop.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
+import { warn } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { interrupted, ownPrefix, withClient } from "../../shared/session/session.ts";
 import { keyBoundOf } from "../../shared/syntax/key-options.ts";
@@ -126,9 +127,7 @@ async function remove({ session: _, ...run }: Run, key: Uint8Array): Promise<voi
     await withClient(run, (client) => client.delete(key));
   } catch (error) {
     if (!(error instanceof KvdError)) throw error;
-    run.terminal.err(
-      `kvcli: the key under kvcli-latency/ was not deleted, and expires in a minute: ${error.message}\n`,
-    );
+    warn(run, `the key under kvcli-latency/ was not deleted, and expires in a minute: ${error.message}`);
   }
 }
 

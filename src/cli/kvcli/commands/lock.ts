@@ -1,3 +1,4 @@
+import { existsSync, statSync } from "node:fs";
 import type { Options } from "yargs";
 import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import type { Client } from "../../../client/client.ts";
@@ -13,11 +14,12 @@ import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { interrupted, namedTimeoutOf, withClient } from "../../shared/session/session.ts";
-import { newTtlOf, readValue } from "../data/data-options.ts";
+import { newTtlOf, readValue, VALUE_OPTIONS } from "../data/data-options.ts";
 import { holdDuring } from "./hold-during.ts";
 import { warnOfOutage } from "./watch.ts";
 
 const HOLD_OPTIONS: Readonly<Record<string, Options>> = {
+  ...VALUE_OPTIONS,
   ttl: { type: "string", describe: "release it if the holder is unresponsive for this long [15s]" },
   "until-signal": {
     type: "boolean",
@@ -67,15 +69,15 @@ export const lockCommand: Command = {
 
 async function lock(run: Run): Promise<Result | ExitCode> {
   const name = lockNameOf(run.args);
-  if (run.args.flag("show")) return withClient(run, (client) => showHolder(client, name));
+  if (run.args.flag("show")) {
+    if (run.args.texts("command").length > 0) throw usageError("--show and a command are mutually exclusive");
+    return withClient(run, (client) => showHolder(client, name));
+  }
   if (run.session !== undefined)
     throw usageError(
       "a kvcli prompt or script cannot hold a lock: run kvcli lock NAME -- COMMAND from your shell",
     );
-  const words = heldWordsOf(run.args);
-  // An unset shell variable leaves `lock ./job`. The parser warns of the forms with `--`.
-  if (words.length === 0 && /^\.\.?\//.test(name) && !run.argv.includes("--"))
-    run.terminal.err(`warning: ${name} is taken as the name, and is not run; put a name before it\n`);
+  const words = heldWordsOf(run, { name });
   const wait = waitOf(run);
   const text = run.args.optionalText("value");
   const value = text === undefined ? undefined : await readValue(run, text);
@@ -175,7 +177,7 @@ async function campaign(run: Run, name: string, text: string): Promise<ExitCode>
     throw usageError(
       "a kvcli prompt or script cannot hold leadership: run kvcli elect NAME VALUE -- COMMAND from your shell",
     );
-  const words = heldWordsOf(run.args);
+  const words = heldWordsOf(run, { name, value: text });
   if (text === "-" && words.length === 0 && !run.args.flag("until-signal"))
     throw usageError(
       "reading the value from stdin would end the leadership immediately: specify a command after --",
@@ -243,9 +245,22 @@ function lockNameOf(args: Arguments): string {
   return name;
 }
 
-/** The command after `--`. Its words must be valid UTF-8 to be passed on unchanged. */
-function heldWordsOf(args: Arguments): readonly string[] {
+function isProgram(word: string): boolean {
+  if (/^\.\.?\//.test(word)) return true;
+  const stats = word.includes("/") && existsSync(word) ? statSync(word) : undefined;
+  return stats?.isFile() === true && (stats.mode & 0o111) !== 0;
+}
+
+/** The command that follows the `leading` arguments. Its words must be valid UTF-8 to be passed on unchanged. */
+function heldWordsOf({ args, argv }: Run, leading: Readonly<Record<string, string>>): readonly string[] {
+  // After an unset shell variable, the command takes the place of the name or the value.
+  for (const [what, word] of Object.entries(leading))
+    if (isProgram(word) && argv.indexOf(word) > argv.indexOf("--") && !args.flag("until-signal"))
+      throw usageError(
+        `${word} would be the ${what}, and would not run: put the ${what} before --, and the command after it`,
+      );
   const words = args.texts("command");
+  if (words[0] === "") throw usageError("the command after -- is empty");
   if (words.length > 0 && args.flag("until-signal"))
     throw usageError("--until-signal and a command are mutually exclusive");
   for (const word of words) refuseReplaced(word, "such an argument cannot be passed on");

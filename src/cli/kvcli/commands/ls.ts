@@ -4,12 +4,13 @@ import type { RangeItem } from "../../../core/wire/reply-messages.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
-import { namedFormat } from "../../shared/program/output.ts";
-import { ownPrefix, withClient } from "../../shared/session/session.ts";
+import { namedFormat, warn } from "../../shared/program/output.ts";
+import { ownPrefix } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { PAGE_OPTIONS, pageOf, READ_OPTIONS, REVISION_OPTION, readOptionsOf } from "../data/data-options.ts";
 import { type ItemView, printItems } from "../data/item-lines.ts";
 import { listedPages, pagesUpTo } from "../data/pages-up-to.ts";
+import { withPrefixClient } from "../data/prefix-client.ts";
 import { jsonMetadata } from "../data/record-text.ts";
 import { pastOf, tellRevisionAt } from "../past/points.ts";
 
@@ -49,7 +50,7 @@ async function ls(run: Run): Promise<ExitCode> {
     throw usageError("--tree requires the table format; omit -o");
   const args = withoutStar(run);
   const named = pageOf(args);
-  const count = await withClient(run, async (client) => {
+  const count = await withPrefixClient({ ...run, args }, async (client) => {
     const { limit, ...interval } = args.optionalText("prefix")
       ? named
       : pageOf(args, await ownPrefix(run, client));
@@ -59,12 +60,9 @@ async function ls(run: Run): Promise<ExitCode> {
     return printItems(run, pages, viewOf(isLong, isTree));
   });
   const prefix = run.args.optionalText("prefix") ?? "";
-  if (count > 0 || run.args.flag("quiet")) return EXIT_CODES.done;
-  if (prefix.endsWith("*") && !isPattern(run))
-    run.terminal.err(`kvcli: no key begins with '${prefix}': omit the trailing * from the prefix\n`);
   // Handles `keys *` expanded by the shell in a directory with one file.
-  else if (isPattern(run) && existsSync(prefix))
-    run.terminal.err(`kvcli: no key begins with '${prefix}', which matches a local file: quote the *\n`);
+  if (count === 0 && isPattern(run) && existsSync(prefix))
+    warn(run, `no key begins with '${prefix}', which matches a local file: quote the *`);
   return EXIT_CODES.done;
 }
 

@@ -1,6 +1,5 @@
 import { SLOT_KEYS_MAX, TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../../core/base/limits.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
-import { filePieces } from "../../../system/files/text-file.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { ImportEntry } from "../../../tools/import/entry.ts";
 import { FOREIGN_LEASE } from "../../../tools/import/foreign-fields.ts";
@@ -16,10 +15,11 @@ import {
   LIFETIME_OPTIONS,
   lifetimeOptionsOf,
   readValue,
+  VALUE_OPTIONS,
   WRITE_OPTIONS,
   writeOptionsOf,
 } from "../data/data-options.ts";
-import { warningsOf } from "../data/import-warnings.ts";
+import { FORMAT_OPTION, importSourceOf } from "../data/import-source.ts";
 import { jsonPrevious, previousLine } from "../data/record-text.ts";
 
 /** `kvcli put KEY VALUE|-|@FILE`. */
@@ -32,7 +32,7 @@ export const putCommand: Command = {
     key: { type: "string", describe: "the key, 1 to 1,920 bytes" },
     value: {
       type: "string",
-      describe: "the value; - reads stdin, @FILE a file (pipe a value that starts with @ itself)",
+      describe: "the value; - reads stdin, @FILE a file, unless --literal is given",
     },
   },
   options: {
@@ -52,6 +52,7 @@ export const putCommand: Command = {
     ["$0 put app/worker up --lease 7", "expires with lease 7"],
     ["$0 put app/worker busy --keep-ttl", "keeps its current expiry"],
     ["$0 put -- app/cfg --on", "store a value that looks like an option"],
+    ['$0 put --literal -- "$key" "$value"', "store any text, even - or @TEXT"],
   ],
   run: put,
 };
@@ -94,6 +95,8 @@ export const mputCommand: Command = {
   options: {
     ...KEY_OPTIONS,
     ...CHANGE_OPTIONS,
+    ...VALUE_OPTIONS,
+    ...FORMAT_OPTION,
     file: {
       alias: "f",
       type: "string",
@@ -129,24 +132,22 @@ async function entriesOf(run: Run): Promise<readonly ImportEntry[]> {
   const entries =
     file === undefined
       ? await Promise.all(typed.map((entry) => typedEntry(run, entry)))
-      : await entriesOfFile(run, file);
+      : await entriesOfFile(run);
   if (entries.length === 0)
     throw usageError("nothing to put; specify KEY=VALUE, or a file of JSON lines with -f");
   return entries;
 }
 
-async function entriesOfFile(run: Run, file: string): Promise<readonly ImportEntry[]> {
+async function entriesOfFile(run: Run): Promise<readonly ImportEntry[]> {
   const found: ImportEntry[] = [];
-  const { entriesIn } = await import("../../../tools/import/entries.ts");
-  const { entries } = await entriesIn(
-    file === "-" ? run.terminal.input() : filePieces(file),
-    warningsOf(run),
-  );
+  const { entries } = await importSourceOf(run);
   let bytes = 0;
   for await (const { entry, where } of entries) {
     const [key, value, { leaseId }] = entry;
     if (leaseId === FOREIGN_LEASE)
-      throw usageError(`${where} belongs to an etcd lease: remove it, or use kvcli import, which skips it`);
+      throw usageError(
+        `${where} belongs to an etcd lease or a Consul session: remove it, or use kvcli import, which skips it`,
+      );
     found.push(entry);
     bytes += key.length + value.length;
     if (found.length > SLOT_KEYS_MAX || bytes > TXN_BYTES_MAX) {

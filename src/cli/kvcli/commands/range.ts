@@ -6,11 +6,12 @@ import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import type { Result } from "../../shared/program/result.ts";
-import { ownPrefix, withClient } from "../../shared/session/session.ts";
+import { ownPrefix } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { LIMIT_OPTION, limitOf, READ_OPTIONS, REVISION_OPTION, readOptionsOf } from "../data/data-options.ts";
 import { type ItemView, printItems } from "../data/item-lines.ts";
 import { listedPages, pagesUpTo } from "../data/pages-up-to.ts";
+import { withPrefixClient } from "../data/prefix-client.ts";
 import { jsonRecord, RECORD_HEADER, recordRow } from "../data/record-text.ts";
 import { DECODE_OPTIONS, decoderOf } from "../kube/options.ts";
 import { pastOf, tellRevisionAt } from "../past/points.ts";
@@ -74,7 +75,7 @@ export async function printRange(run: Run, interval: IntervalOptions): Promise<E
   const limit = limitOf(run.args);
   const options = { ...interval, ...readOptionsOf(run), ...pastOf(run.args) };
   const view = await viewOf(run);
-  const count = await withClient(run, async (client) => {
+  const count = await withPrefixClient(run, async (client) => {
     await tellRevisionAt(run, client, options);
     const pages = pagesUpTo(limit, (size) => listedPages(run, client, { ...options, ...size }, limit));
     return printItems(run, pages, view);
@@ -114,7 +115,7 @@ export const countCommand: Command = {
 async function count(run: Run): Promise<Result> {
   const prefixText = run.args.optionalText("prefix");
   const named = prefixText ? keyBoundOf(run.args, prefixText) : undefined;
-  const found = await withClient(run, async (client) => {
+  const found = await withPrefixClient(run, async (client) => {
     const prefix = named ?? (await ownPrefix(run, client));
     const options = { prefix, ...readOptionsOf(run), ...pastOf(run.args) };
     await tellRevisionAt(run, client, options);

@@ -9,17 +9,17 @@ import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
-import { withClient } from "../../shared/session/session.ts";
 import { GENERATION_OPTION, IDENTITY_OPTION } from "../../shared/syntax/backup-options.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { AT_OPTION } from "../../shared/syntax/time-option.ts";
 import { stampWords } from "../data/change-lines.ts";
 import { keyOf, newTtlOf } from "../data/data-options.ts";
+import { withPrefixClient } from "../data/prefix-client.ts";
 import { differenceFields } from "../past/difference-lines.ts";
 import { KeyReport } from "../past/key-report.ts";
 import { atOf, tellRevision } from "../past/points.ts";
 import { confirmRestore, restoreCommandLine, revisionFields } from "../past/restore-command.ts";
-import { INTERVAL_OPTIONS, intervalOf, namesRange } from "./del-range.ts";
+import { intervalOf, intervalOptions, namesRange } from "./del-range.ts";
 
 /** The number of keys listed per action, except in a dry run. */
 const NAMED_KEYS_MAX = 10;
@@ -43,7 +43,7 @@ export const restoreCommand: Command = {
   positionals: { key: { type: "string", describe: "the key" } },
   options: {
     ...KEY_OPTIONS,
-    ...INTERVAL_OPTIONS,
+    ...intervalOptions("restore"),
     ...AT_OPTION,
     rev: { type: "string", describe: "as of this revision" },
     only: {
@@ -96,12 +96,12 @@ async function restore(run: Run): Promise<ExitCode> {
   const path = args.optionalPath("from");
   if (path === undefined) {
     const from = pointOf(args);
-    return withClient(run, (client) => restoreKeys(run, client, keys, { from }));
+    return withPrefixClient(run, (client) => restoreKeys(run, client, keys, { from }));
   }
   if (args.has("rev")) throw usageError("--from and --rev are mutually exclusive; specify a time with --at");
   // Loaded on demand, because it pulls in LMDB.
   const { withBackupRecords } = await import("../past/backup-records.ts");
-  return withClient(run, (client) =>
+  return withPrefixClient(run, (client) =>
     withBackupRecords(run, { client, keys, path }, (from, pointInTime) =>
       restoreKeys(run, client, keys, { from, pointInTime }),
     ),
@@ -154,7 +154,7 @@ function repeatOption({ from, pointInTime }: Wanted, job: Restore): string | und
 function keysOf(args: Arguments): KeysOptions {
   const key = args.optionalText("key");
   if ((key !== undefined) === namesRange(args))
-    throw usageError("specify either a key, or --prefix P, or --range A B; --prefix '' is every key");
+    throw usageError("specify either a key, or --prefix P, or --range A B, or --all");
   return key === undefined ? intervalOf(args) : { key: keyOf(args, key) };
 }
 

@@ -6,7 +6,7 @@ import { printable } from "../../../system/text/key-text.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import type { Program } from "../../shared/program/program.ts";
-import { warnOfUnusedContext } from "../../shared/session/cluster-access.ts";
+import { selectionVariables } from "../../shared/session/cluster-access.ts";
 import { SharedClients } from "../../shared/session/shared-clients.ts";
 import { CapturedTerminal } from "../../shared/words/captured-terminal.ts";
 import { Interpreter } from "../prompt/interpreter.ts";
@@ -26,10 +26,9 @@ export const SHELL_OPTIONS: Readonly<Record<string, Options>> = {
 export async function runShell(program: Program, run: Run): Promise<ExitCode> {
   const { args, terminal } = run;
   const file = args.optionalText("file");
-  await warnOfUnusedContext(run);
   const clients = new SharedClients();
   try {
-    const environment = environmentOf(run);
+    const environment = await environmentOf(run);
     if (file === undefined && terminal.isInputTty && terminal.isOutputTty)
       return await runPrompt({ program, terminal, clients, environment });
     const isInputTaken = file === undefined || file === "-";
@@ -52,13 +51,11 @@ export async function runShell(program: Program, run: Run): Promise<ExitCode> {
 }
 
 /** Converts the global options to their environment variables. */
-function environmentOf({ args }: Run): Readonly<Record<string, string | undefined>> {
-  const variables: Record<string, string | undefined> = {};
-  // Inherited variables would otherwise override KVD_CONTEXT.
-  if (args.has("context")) Object.assign(variables, { KVD_ENDPOINTS: undefined, KVD_KEY_FILE: undefined });
-  for (const name of ["endpoints", "key-file", "context", "output", "timeout"]) {
-    const value = args.optionalText(name);
-    if (value !== undefined) variables[`KVD_${name.toUpperCase().replace("-", "_")}`] = value;
+async function environmentOf(run: Run): Promise<Readonly<Record<string, string>>> {
+  const variables = { ...(await selectionVariables(run)) };
+  for (const name of ["output", "timeout"]) {
+    const value = run.args.optionalText(name);
+    if (value !== undefined) variables[`KVD_${name.toUpperCase()}`] = value;
   }
   return variables;
 }

@@ -11,7 +11,7 @@ import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import type { Json, Result, Text } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
-import { CHANGE_OPTIONS, fencedOptionsOf, readValue } from "../data/data-options.ts";
+import { CHANGE_OPTIONS, fencedOptionsOf, readValue, VALUE_OPTIONS } from "../data/data-options.ts";
 import { jsonMetadata, jsonRecord } from "../data/record-text.ts";
 import { parseTxn } from "../data/txn-text.ts";
 
@@ -26,7 +26,7 @@ export const txnCommand: Command = {
         "if COMPARE && ... then OPERATION; ... else OPERATION; ...; compares are rev(K)=N, create(K), version(K), " +
         "value(K) with = != < >, exists(K) and absent(K); operations are put K V, put K V --ttl 30s, " +
         "put K V --lease N, put K V --keep-ttl (V: - reads stdin, @FILE a file, unless quoted), " +
-        "incr K N --ttl 1m, get K, del K, del --prefix P and del --range A B; quote words like \"a b\\x00\" or 'a;b'\n" +
+        "incr K N --ttl 1m, get K, del K, del --prefix P, del --range A B and del --all; quote words like \"a b\\x00\" or 'a;b'\n" +
         "A compare may also be lease(K)=N. With --prefix P or --range A B in place of K, it tests every key of the " +
         "range. The operations range A B and range --prefix P read keys, and take --limit N, --keys-only and --count. " +
         "put K --keep-value and put K V --keep-lease fail if K is absent. A nested if is closed by end.",
@@ -34,6 +34,7 @@ export const txnCommand: Command = {
   },
   options: {
     ...CHANGE_OPTIONS,
+    ...VALUE_OPTIONS,
     file: { alias: "f", type: "string", describe: "read the transaction from this file; - reads stdin" },
   },
   examples: [

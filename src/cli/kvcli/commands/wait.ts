@@ -13,7 +13,7 @@ import type { Result } from "../../shared/program/result.ts";
 import { namedTimeoutOf, ownPrefix, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { type Condition, holds, parseCondition } from "../data/condition.ts";
-import { keyOf, READ_OPTIONS, readOptionsOf, readValue } from "../data/data-options.ts";
+import { keyOf, READ_OPTIONS, readOptionsOf, readValue, VALUE_OPTIONS } from "../data/data-options.ts";
 import { jsonRecord, valueText } from "../data/record-text.ts";
 
 const LOOK_MS_MIN = 20;
@@ -27,6 +27,7 @@ export const waitCommand: Command = {
   positionals: { key: { type: "string", describe: "the key" } },
   options: {
     ...KEY_OPTIONS,
+    ...VALUE_OPTIONS,
     ...READ_OPTIONS,
     until: {
       type: "string",
@@ -112,7 +113,7 @@ export const assertCommand: Command = {
     },
     key: { type: "string", describe: "the key; if omitted, rev>N tests the store's revision" },
   },
-  options: { ...KEY_OPTIONS, ...READ_OPTIONS },
+  options: { ...KEY_OPTIONS, ...VALUE_OPTIONS, ...READ_OPTIONS },
   examples: [
     ["$0 assert exists app/cfg", "exit code 1 when it is absent"],
     ["$0 assert value=on app/cfg", "its exact value"],

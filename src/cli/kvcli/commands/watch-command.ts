@@ -1,12 +1,16 @@
 import { spawn } from "node:child_process";
 import type { Readable } from "node:stream";
 import type { PutChange, WatchEvent } from "../../../client/replies.ts";
+import { usageError } from "../../../core/base/program-error.ts";
 import type { Timer } from "../../../core/base/seams.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { inheritingNohup } from "../../../system/processes/nohup.ts";
 import { onSignals } from "../../../system/processes/signals.ts";
+import { refuseReplaced } from "../../../system/text/key-text.ts";
 import { textOf } from "../../../system/text/word-bytes.ts";
+import type { Run } from "../../shared/program/command.ts";
 import type { Terminal } from "../../shared/terminal/terminal.ts";
+import { jobEnvironment } from "./job-environment.ts";
 
 /** If the output is still open this long after the command's exit, a background process is holding it. */
 const CLOSE_MS = 100;
@@ -22,6 +26,21 @@ export function endText(end: CommandEnd): string {
   }
 }
 
+/** The shell command of `--exec`. */
+export interface ChangeJob {
+  readonly command: string;
+  readonly environment: Terminal["environment"];
+}
+
+/** Throws a usage error if the command could not run as written. */
+export async function changeJobOf(run: Run): Promise<ChangeJob | undefined> {
+  const command = run.args.optionalText("exec");
+  if (command === undefined) return undefined;
+  if (command.trim() === "") throw usageError("--exec is empty: specify a command");
+  refuseReplaced(command, "such a command cannot be passed on");
+  return { command, environment: await jobEnvironment(run) };
+}
+
 export type CommandInput = Exclude<WatchEvent, { kind: "progress" }>;
 
 /** How a command terminated: with an exit code or by a signal. */
@@ -35,8 +54,12 @@ type CommandEnd =
  * Runs a shell command for a change and waits for it. The command gets the change in its environment and the value
  * on stdin, which is empty for a delete.
  */
-export function runForChange(command: string, change: CommandInput, terminal: Terminal): Promise<CommandEnd> {
-  const env = { ...terminal.environment, ...changeVariables(change) };
+export function runForChange(
+  { command, environment }: ChangeJob,
+  change: CommandInput,
+  terminal: Terminal,
+): Promise<CommandEnd> {
+  const env = { ...environment, ...changeVariables(change) };
   const child = spawn(...inheritingNohup("/bin/sh", ["-c", command]), {
     env,
     stdio: ["pipe", "pipe", "pipe"],

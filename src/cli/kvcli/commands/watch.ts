@@ -12,17 +12,18 @@ import { keepSigtermFatal, untilInterrupted } from "../../../system/processes/si
 import { parseDuration } from "../../../system/text/duration.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
-import { print, printResult } from "../../shared/program/output.ts";
+import { print, printResult, warn } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
-import { interrupted, namedTimeoutOf, timeoutOf, withClient } from "../../shared/session/session.ts";
+import { interrupted, namedTimeoutOf, timeoutOf } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { bursts } from "../data/bursts.ts";
 import { eventResult } from "../data/change-lines.ts";
 import { keyOf } from "../data/data-options.ts";
+import { withPrefixClient } from "../data/prefix-client.ts";
 import { replaceFile } from "../data/replace-file.ts";
 import { DECODE_OPTIONS, decoderOf } from "../kube/options.ts";
 import { atOf, tellRevisionAt } from "../past/points.ts";
-import { type CommandInput, endText, runForChange } from "./watch-command.ts";
+import { type ChangeJob, type CommandInput, changeJobOf, endText, runForChange } from "./watch-command.ts";
 
 /** `kvcli watch KEY` or `--prefix P`: streams changes exactly once, in order, until Ctrl-C or a timeout. */
 export const watchCommand: Command = {
@@ -80,11 +81,12 @@ async function watch(run: Run): Promise<ExitCode> {
     throw usageError("--decode cannot be used with --exec or --write, which pass on the stored bytes");
   const options = watchOptionsOf(run);
   const quietMs = debounceOf(run.args);
+  const job = await changeJobOf(run);
   const until = (signal: AbortSignal): Promise<void> =>
-    withClient(run, async (client) => {
+    withPrefixClient(run, async (client) => {
       await tellRevisionAt(run, client, options);
       void warnOfFutureStart(run, client, { options, signal });
-      await follow(run, client, { options, signal }, quietMs);
+      await follow(run, client, { options, signal }, { job, quietMs });
     });
   if (run.session !== undefined) {
     await until(run.session.interrupt);
@@ -126,8 +128,8 @@ function watchOptionsOf(run: Run): WatchOptions {
 }
 
 /** Warns when the watch loses its connection. Otherwise it would look as if the keys did not change. */
-export function warnOfOutage({ args, terminal }: Run, { message }: KvdError): void {
-  if (!args.flag("quiet")) terminal.err(`kvcli: changes are delayed: ${message}; still trying\n`);
+export function warnOfOutage(run: Run, { message }: KvdError): void {
+  warn(run, `changes are delayed: ${message}; still trying`);
 }
 
 /** `--write` needs the current value and cannot wait for the next change. */
@@ -148,13 +150,12 @@ async function warnOfFutureStart(
   client: Client,
   { options: { from, key, prefix = "" }, signal }: Present,
 ): Promise<void> {
-  if (from === undefined || run.args.flag("quiet")) return;
+  if (from === undefined) return;
   try {
     const { revision } = await (key === undefined
       ? client.range({ prefix, limit: 1, keysOnly: true, signal })
       : client.get(key, { signal }));
-    if (from > revision + 1)
-      run.terminal.err(`kvcli: waiting for revision ${from}; the store is at ${revision}\n`);
+    if (from > revision + 1) warn(run, `waiting for revision ${from}; the store is at ${revision}`);
   } catch (error) {
     // The watch itself reports the error.
     if (!(error instanceof KvdError)) throw error;
@@ -172,7 +173,7 @@ async function follow(
   run: Run,
   client: Client,
   { options, signal }: Present,
-  quietMs?: number,
+  { job, quietMs }: { readonly job: ChangeJob | undefined; readonly quietMs: number | undefined },
 ): Promise<void> {
   const now = beginsNow(run.args);
   let isListing = now;
@@ -190,7 +191,7 @@ async function follow(
     for await (const report of quietMs === undefined
       ? reports
       : bursts(now ? wholeRevisions(reports) : reports, quietMs, merged))
-      if (!signal.aborted) await reportChange(run, report, signal);
+      if (!signal.aborted) await reportChange(run, report, signal, job);
   } finally {
     release?.();
     watch.close();
@@ -277,19 +278,16 @@ function merged({ value, from, before }: Report, later: Report): Report {
   return { ...later, value: later.value ?? value, from: Math.min(from, later.from), before };
 }
 
-async function reportChange(run: Run, report: Report, signal: AbortSignal): Promise<void> {
+async function reportChange(run: Run, report: Report, signal: AbortSignal, job?: ChangeJob): Promise<void> {
   const { event, value, cursor } = report;
-  const command = run.args.optionalText("exec");
   const file = run.args.optionalPath("write");
-  if (file !== undefined && value !== undefined)
-    for (const lost of await replaceFile(file, value))
-      run.terminal.err(`warning: '${file}' was replaced, and has lost ${lost}\n`);
+  if (file !== undefined && value !== undefined) await replaceFile(file, value);
   const decoder = await decoderOf(run);
   if (decoder && event.kind !== "progress")
     printEvent(run, event, decoder.decodedChange(run, event, event.previous, cursor));
-  else if (command === undefined || event.kind === "progress")
+  else if (job === undefined || event.kind === "progress")
     printEvent(run, event, eventResult(run, event, cursor));
-  else await execute(run, command, { ...report, signal, change: event });
+  else await execute(run, job, { ...report, signal, change: event });
   // Apply backpressure, so that a slow reader does not exhaust memory.
   await run.terminal.flushed();
 }
@@ -310,8 +308,8 @@ interface Reported extends Report {
   readonly signal: AbortSignal;
 }
 
-async function execute(run: Run, command: string, { change, signal, from, before }: Reported): Promise<void> {
-  const end = await runForChange(command, change, run.terminal);
+async function execute(run: Run, job: ChangeJob, { change, signal, from, before }: Reported): Promise<void> {
+  const end = await runForChange(job, change, run.terminal);
   // Interruption by Ctrl-C does not count as a command failure.
   if (signal.aborted || (end.kind === "status" && end.status === 0)) return;
   const resume = from === 0 ? "--now" : before === undefined ? `--from ${from}` : `--cursor ${before}`;

@@ -18,6 +18,7 @@ import { parseRequestId } from "../../../core/calls/request-id.ts";
 import { invalidKeyReason } from "../../../core/kv/arguments/invalid-reasons.ts";
 import { type LeaseIds, parseLeaseId } from "../../../core/kv/lease-id.ts";
 import { type InputKind, readBytes, readInput } from "../../../system/files/text-file.ts";
+import { isRegularFile } from "../../../system/io/private-file.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import { refuseReplaced, showKey } from "../../../system/text/key-text.ts";
 import { bytesOfWord } from "../../../system/text/word-bytes.ts";
@@ -102,7 +103,14 @@ export const NEW_TTL_OPTION: Readonly<Record<string, Options>> = {
   },
 };
 
+/** For commands that call `readValue`. */
+export const VALUE_OPTIONS: Readonly<Record<string, Options>> = {
+  literal: { type: "boolean", describe: "take values as they are typed, including - and @TEXT" },
+  "allow-empty": { type: "boolean", describe: "accept an empty value from stdin or a pipe" },
+};
+
 export const WRITE_OPTIONS: Readonly<Record<string, Options>> = {
+  ...VALUE_OPTIONS,
   ...CHANGE_OPTIONS,
   prev: { type: "boolean", describe: "also show the previous record" },
 };
@@ -113,6 +121,21 @@ export function keyOf(args: Arguments, text: string): Uint8Array {
   const invalid = invalidKeyReason(key);
   if (invalid !== undefined) throw new KvdError(invalid);
   return key;
+}
+
+/**
+ * Checks a prefix or the two bounds of a range that will be changed. An unset shell variable leaves an empty one, so that
+ * needs `--all`. Any other refuses `--all`, or scripts would pass it along with their variables.
+ */
+export function emptyBoundMistake(bounds: readonly Uint8Array[], isAll: boolean): string | undefined {
+  const [first, end] = bounds;
+  if (end?.length === 0)
+    return "the end of the range is empty: specify it, or select every key with only --all";
+  if ((first?.length === 0) === isAll) return undefined;
+  if (isAll) return "--all means every key: omit it to select a prefix or a range";
+  return end === undefined
+    ? "the prefix is empty, which matches every key: if you intend that, use --all"
+    : "the start of the range is empty, so it begins at the first key: if you intend that, add --all";
 }
 
 /** The message for an absent key. Listings escape some keys, and xargs then strips the backslashes. */
@@ -251,16 +274,14 @@ const VALUE: InputKind = { name: "a value", bytesMax: VALUE_BYTES_MAX, reason: "
 
 /** Resolves a value argument to bytes: literal text, stdin for `-`, or file contents for `@FILE`. */
 export async function readValue(run: Run, text: string): Promise<Uint8Array> {
-  if (text === "-") {
-    const value = await readInput(run.terminal, VALUE);
-    // A failed command earlier in the pipeline looks like this, and so does a literal `-` under cron.
-    if (value.length === 0)
-      run.terminal.err(
-        'warning: standard input was empty, so the value is empty; if you intend that, pass ""\n',
-      );
-    return value;
+  if (run.args.flag("literal") || !/^(?:-$|@)/.test(text)) {
+    refuseReplaced(text, "pass such a value as @FILE, or as - on stdin");
+    return bytesOfWord(text);
   }
-  if (text.startsWith("@")) return readBytes(text.slice(1), VALUE);
-  refuseReplaced(text, "pass such a value as @FILE, or as - on stdin");
-  return bytesOfWord(text);
+  const path = text === "-" ? undefined : text.slice(1);
+  const value = await (path === undefined ? readInput(run.terminal, VALUE) : readBytes(path, VALUE));
+  // A failed command earlier in the pipeline looks like this, and so does a literal `-` under cron.
+  if (value.length > 0 || run.args.flag("allow-empty") || (path !== undefined && isRegularFile(path)))
+    return value;
+  throw usageError(`${path ?? "standard input"} is empty: for an empty value, pass "" or add --allow-empty`);
 }

@@ -6,6 +6,7 @@ import type { RangePage } from "../../../client/replies.ts";
 import { keyAfter } from "../../../core/base/bytes.ts";
 import { hasCode } from "../../../core/base/errors.ts";
 import type { Run } from "../../shared/program/command.ts";
+import { warn } from "../../shared/program/output.ts";
 
 const PAGE_KEYS = 1_000;
 
@@ -23,12 +24,7 @@ export async function* pagesUpTo(limit: number, read: (size: { limit: number }) 
 }
 
 /** Lists one revision. A slow reader such as a pager can outlast the history, and then gets the rest with a warning. */
-export async function* listedPages(
-  { terminal }: Run,
-  client: Client,
-  options: RangeOptions,
-  keysMax: number,
-): Pages {
+export async function* listedPages(run: Run, client: Client, options: RangeOptions, keysMax: number): Pages {
   let last: Uint8Array | undefined;
   try {
     for await (const page of consistentPages(client, options, keysMax)) {
@@ -38,7 +34,7 @@ export async function* listedPages(
   } catch (error) {
     const isPast = (options.revision ?? options.at) !== undefined;
     if (last === undefined || isPast || !hasCode(error, "compacted")) throw error;
-    terminal.err("kvcli: the listed revision was compacted, so the remaining keys show a later state\n");
+    warn(run, "the listed revision was compacted, so the remaining keys show a later state");
     const { prefix: _, ...others } = options;
     const { end } = intervalOf(options);
     yield* client.pages({ ...others, start: keyAfter(last), ...(end && { end }) });

@@ -1,4 +1,5 @@
-import { existsSync, type Stats } from "node:fs";
+import { spawnSync } from "node:child_process";
+import type { Stats } from "node:fs";
 import { type FileHandle, open, readlink, realpath, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, isAbsolute } from "node:path";
 import { localError } from "../../../core/base/program-error.ts";
@@ -10,16 +11,12 @@ const NEW_MODE = 0o666;
 
 /**
  * Replaces a file's content atomically. The file keeps its mode, owner and attributes, and a symbolic link stays a link.
- * Returns a description of each thing that it could not keep. Rejects with a program error.
+ * Rejects with a program error, and leaves the file unchanged, if it cannot keep all of that.
  */
-export function replaceFile(path: string, content: Uint8Array): Promise<readonly string[]> {
-  return local(path, async () => {
+export async function replaceFile(path: string, content: Uint8Array): Promise<void> {
+  const lost = await local(path, async () => {
     const present = await stat(path).catch(() => undefined);
-    if (present === undefined || present.isFile()) {
-      const target = await targetOf(path);
-      if (existsSync(dirname(target))) return replace(target, content, present);
-      return [...(await replace(path, content)), "its symbolic link, which pointed into a missing directory"];
-    }
+    if (present === undefined || present.isFile()) return replace(await targetOf(path), content, present);
     // A rename would put a regular file in the place of a device or a pipe.
     await writeFile(path, content);
     return [];
@@ -28,6 +25,11 @@ export function replaceFile(path: string, content: Uint8Array): Promise<readonly
     const why = "it is a mount point, which cannot be replaced atomically; mount its directory instead";
     throw localError("file", `cannot write '${path}': ${why}`, error.cause);
   });
+  if (lost.length > 0)
+    throw localError(
+      "file",
+      `cannot replace '${path}', which would lose ${lost.join(" and ")}: remove that from the file, or write it in place with --now --exec`,
+    );
 }
 
 /** Follows symbolic links, also to a file that does not exist yet. */
@@ -39,10 +41,10 @@ function targetOf(path: string): Promise<string> {
   });
 }
 
+/** If the file would lose anything, returns descriptions of that instead of replacing it. */
 async function replace(target: string, content: Uint8Array, present?: Stats): Promise<readonly string[]> {
   const part = `${target}.${process.pid}.part`;
-  const lost =
-    (present?.nlink ?? 1) > 1 ? ["its hard links, which keep the old content; use symbolic links"] : [];
+  if ((present?.nlink ?? 1) > 1) return ["its hard links"];
   // In a container, an earlier process may have had the same pid.
   await rm(part, { force: true });
   try {
@@ -51,7 +53,9 @@ async function replace(target: string, content: Uint8Array, present?: Stats): Pr
       await file.writeFile(content);
       if (present !== undefined) {
         await keepOwner(file, present);
-        lost.push(...copyAttributes(target, part));
+        const lost =
+          copyAttributes(target, part) ?? (isMarked(target) ? ["its ACL or extended attributes"] : []);
+        if (lost.length > 0) return lost;
         // The mode comes last: chown clears some bits, and without the ACL it would let the group in.
         await file.chmod(present.mode & 0o7777);
       }
@@ -60,10 +64,15 @@ async function replace(target: string, content: Uint8Array, present?: Stats): Pr
       await file.close();
     }
     await renameDurably(part, target);
-    return lost;
+    return [];
   } finally {
     await rm(part, { force: true });
   }
+}
+
+/** `ls` marks a file that has an ACL with a plus after its mode. On macOS, extended attributes replace that with `@`. */
+function isMarked(path: string): boolean {
+  return /^\S{10}[+@]/.test(spawnSync("ls", ["-ld", "--", path], { encoding: "utf8" }).stdout ?? "");
 }
 
 async function keepOwner(file: FileHandle, { uid, gid }: Stats): Promise<void> {

@@ -1,11 +1,13 @@
 import type { TxnCompare, TxnDo, TxnRequest, TxnTest } from "../../../client/arguments/txn.ts";
 import type { IntervalOptions, LifetimeOptions } from "../../../client/options.ts";
+import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { TTL_MS_MAX, TTL_MS_MIN, TXN_DEPTH_MAX } from "../../../core/base/limits.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { durationMs } from "../../../core/base/text/duration.ts";
 import { parseDecimal } from "../../../core/kv/arguments/decimal.ts";
 import type { Relation } from "../../../core/kv/arguments/operation-parts.ts";
 import { textOf } from "../../../system/text/word-bytes.ts";
+import { emptyBoundMistake } from "./data-options.ts";
 import { ScriptReader } from "./script-reader.ts";
 
 const HOUR_MS = 3_600_000;
@@ -150,15 +152,27 @@ function stepOf(reader: ScriptReader, contentOf: ContentOf): TxnDo {
       return rangeOf(reader);
     case "del":
     case "rm":
-      if (reader.takeFlag("--prefix")) return { deletePrefix: argumentOf(reader, "a prefix") };
-      if (reader.takeFlag("--range")) {
-        const start = argumentOf(reader, "the first key");
-        return { deleteRange: { start, end: argumentOf(reader, "the end key") } };
-      }
-      return { delete: argumentOf(reader, "a key") };
+      return deleteOf(reader);
     default:
       throw reader.error(`'${verb}' is not one of put, incr, del, get, range, if`);
   }
+}
+
+function deleteOf(reader: ScriptReader): TxnDo {
+  const check = (...bounds: readonly Uint8Array[]): void => {
+    const mistake = emptyBoundMistake(bounds, reader.takeFlag("--all"));
+    if (mistake !== undefined) throw reader.error(mistake);
+  };
+  if (reader.takeFlag("--all")) return { deletePrefix: EMPTY_BYTES };
+  if (reader.takeFlag("--prefix")) {
+    const prefix = argumentOf(reader, "a prefix");
+    check(prefix);
+    return { deletePrefix: prefix };
+  }
+  if (!reader.takeFlag("--range")) return { delete: argumentOf(reader, "a key") };
+  const [start, end] = [argumentOf(reader, "the first key"), argumentOf(reader, "the end key")];
+  check(start, end);
+  return { deleteRange: { start, end } };
 }
 
 function putOf(reader: ScriptReader, contentOf: ContentOf): TxnDo {

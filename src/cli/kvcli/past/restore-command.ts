@@ -19,14 +19,15 @@ export function restoreCommandLine(
   ...more: readonly string[]
 ): string {
   const { key, prefix, start, end } = keys;
-  // An argument with a leading dash would be parsed as an option.
+  // An argument with a leading dash would be parsed as an option, and a star as a pattern.
   const shown = [key, prefix, start, end].flatMap((bytes) =>
-    bytes === undefined ? [] : showKey(bytesOf(bytes)).replace(/^-/, "\\x2d"),
+    bytes === undefined ? [] : showKey(bytesOf(bytes)).replace(/^-/, "\\x2d").replaceAll("*", "\\x2a"),
   );
   return commandLine(run, [
     "restore",
     ...(key === undefined ? [prefix === undefined ? "--range" : "--prefix"] : []),
     ...shown,
+    ...(shown.includes("") ? ["--all"] : []),
     ...(shown.some((word) => word.includes("\\")) ? ["-k", "escaped"] : []),
     ...(point instanceof Date ? ["--at", point.toISOString()] : ["--rev", formatRevisions(point)]),
     ...more,

@@ -7,6 +7,7 @@ import { reportError } from "../../shared/program/error-report.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import type { Program } from "../../shared/program/program.ts";
 import { OUTPUT_FORMATS } from "../../shared/program/result.ts";
+import { NO_CONTEXT } from "../../shared/session/cluster-access.ts";
 import type { SharedClients } from "../../shared/session/shared-clients.ts";
 import { typedAddress } from "../../shared/syntax/member-address.ts";
 import type { Terminal } from "../../shared/terminal/terminal.ts";
@@ -253,7 +254,7 @@ class Prompt {
   #connect(endpoints: string | undefined): void {
     if (endpoints === undefined) throw usageError("connect HOST:PORT[,HOST:PORT...]");
     for (const endpoint of endpoints.split(",")) if (endpoint !== "") typedAddress(endpoint);
-    this.#terminal.environment["KVD_ENDPOINTS"] = endpoints;
+    Object.assign(this.#terminal.environment, { KVD_ENDPOINTS: endpoints, KVD_CONTEXT: NO_CONTEXT });
     this.#clients.close();
   }
 

@@ -1,5 +1,7 @@
 import { type Capture, captureTime, type Part, recordsOf } from "../../../node/recorder/capture.ts";
 import type { TapeName } from "../../../node/recorder/records.ts";
+import type { Run } from "../program/command.ts";
+import { warn } from "../program/output.ts";
 
 /** When the first node's recording begins: time 0 in the debugger. */
 export function beginMs(capture: Capture): number {
@@ -13,7 +15,6 @@ export function coveredMs({ fromMs, toMs }: Capture, part: Part, tape: TapeName)
   return Math.max(0, Math.ceil(toMs - firstMs));
 }
 
-/** Prints a warning for each member missing from the capture. */
-export function missingNotes({ missing }: Capture): readonly { readonly note: string }[] {
-  return missing.map(({ node, reason }) => ({ note: `kvadm: ${node} is missing: ${reason}\n` }));
+export function warnOfMissing(run: Run, { missing }: Capture): void {
+  for (const { node, reason } of missing) warn(run, `${node} is missing: ${reason}`);
 }

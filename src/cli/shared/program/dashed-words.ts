@@ -20,7 +20,8 @@ type Declared = ReadonlyMap<string, Options>;
 interface Doubts {
   /** Set if a syntax error may come from data that was read as an option. */
   readonly advice: string | undefined;
-  readonly warning: string | undefined;
+  /** Set if the job would not run as written. The parser's own errors are more specific, and come first. */
+  readonly jobMistake: string | undefined;
 }
 
 /** Throws a usage error for a dashed word that is no option, and for a help option that may be data. */
@@ -34,7 +35,8 @@ export function checkDashedWords(program: CommandTree, argv: readonly string[]):
   const job = slots.indexOf(declaredJob?.argument ?? "");
   const given = count("argument");
   const hasRoom = data.some((slot) => given < slots.length || positionals[slot]?.array);
-  const expectsJob = declaredJob?.omittedWith.every((option) => !argv.includes(option));
+  const own = argv.includes("--") ? argv.slice(0, argv.indexOf("--")) : argv;
+  const expectsJob = declaredJob?.omittedWith.every((option) => !own.includes(option));
   // No job's name starts with a dash, so `lock NAME --help` is a request for help.
   if (hasRoom && given !== job && count("help") > 0 && count("argument", "unknown", "help", "end") > 1)
     throw usageError(
@@ -44,25 +46,25 @@ export function checkDashedWords(program: CommandTree, argv: readonly string[]):
   const isJobCut = roles.slice(jobAt).some((role) => role !== "argument");
   return {
     advice: hasRoom && given < roles.length ? ADVICE : undefined,
-    warning: isJobCut
-      ? `${program.name} took the options after the command as its own; to pass them on, put -- before the command`
+    jobMistake: isJobCut
+      ? `the options after the command may be its own: put -- before the command, and the options of ${program.name} before --`
       : expectsJob
-        ? missingJobWarning(roles, argv, job)
+        ? missingJob(roles, argv, job)
         : undefined,
   };
 }
 
-/** An unset shell variable leaves `lock NAME --`, `lock -- JOB` or `elect NAME -- JOB`, which succeed without running the job. */
-function missingJobWarning(roles: readonly Role[], argv: readonly string[], job: number): string | undefined {
+/** An unset shell variable leaves `lock NAME --`, `lock -- JOB` or `elect NAME -- JOB`. */
+function missingJob(roles: readonly Role[], argv: readonly string[], job: number): string | undefined {
   if (!roles.includes("end")) return undefined;
   const [next, ...rest] = argv.slice(argv.indexOf("--") + 1);
-  if (next === undefined) return "no command follows --, so none is run";
+  if (next === undefined) return "no command follows --: add one, or omit --";
   const before = roles.slice(0, roles.indexOf("end")).filter((role) => role === "argument").length;
   if (before >= job || next.startsWith("-")) return undefined;
-  if (before > 0) return "the word after -- is taken as the value, and is not run; put the value before --";
-  // `lock -- NAME JOB` is correct, unless the name is evidently a program.
-  return rest.length === job - 1 || /^\.\.?\//.test(next) || rest[job - 1]?.startsWith("-")
-    ? "the word after -- is taken as the name, and is not run; put the name before --"
+  if (before > 0) return "the value is missing: put it before --, and the command after it";
+  // `lock -- NAME JOB` is correct, unless no job is left, or it starts with an option.
+  return rest.length === job - 1 || rest[job - 1]?.startsWith("-")
+    ? "the name is missing: put it before --, and the command after it"
     : undefined;
 }
 

@@ -4,7 +4,7 @@ import { ProgressLine } from "../terminal/progress-line.ts";
 import type { Run } from "./command.ts";
 import { Interrupted } from "./error-report.ts";
 import { withHint } from "./hints.ts";
-import { print } from "./output.ts";
+import { warn } from "./output.ts";
 
 /** Runs a job. After a signal it rejects with `interrupted` and the `consequence`. */
 export async function runJob<T>(
@@ -19,7 +19,7 @@ export async function runJob<T>(
   };
   const onNote: Job["onNote"] = (message, hint) => {
     progress.clear();
-    print(run, { note: `warning: ${withHint(message, hint)}\n` });
+    warn(run, withHint(message, hint));
   };
   try {
     return await work({ signal: interruption.signal, onProgress, onNote }, () => progress.clear());

@@ -1,3 +1,4 @@
+import { usageError } from "../../../core/base/program-error.ts";
 import { choiceOf } from "../../../core/base/text/choice.ts";
 import { columnsOf, formatTable } from "../../../system/text/table.ts";
 import { wrapped } from "../terminal/physical-lines.ts";
@@ -20,11 +21,11 @@ export function namedFormat(run: Run): (typeof OUTPUT_FORMATS)[number] | undefin
   return choiceOf(text ?? "", OUTPUT_FORMATS);
 }
 
-/** An invalid KVD_OUTPUT is not an error, because scripts set it around commands that print no result. */
-export function warnOfIgnoredFormat(run: Run): void {
+/** Call this before a command runs, because the format is otherwise read only after its changes. */
+export function refuseUnknownFormat(run: Run): void {
   const text = run.terminal.environment["KVD_OUTPUT"];
-  if (namedFormat(run) !== undefined || !text) return;
-  warn(run, `KVD_OUTPUT: '${text}' is not one of ${OUTPUT_FORMATS.join(", ")}, and is ignored`);
+  if (namedFormat(run) === undefined && text)
+    throw usageError(`KVD_OUTPUT: '${text}' is not one of ${OUTPUT_FORMATS.join(", ")}`);
 }
 
 /** Prints a result in the requested format. */

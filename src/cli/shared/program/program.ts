@@ -19,7 +19,7 @@ import { reportError } from "./error-report.ts";
 import { EXIT_CODES, type ExitCode } from "./exit-codes.ts";
 import { type Call, fastCall } from "./fast-call.ts";
 import { indexesBehindFlags, withNormalizedFlags } from "./flag-words.ts";
-import { printResult, warnOfIgnoredFormat } from "./output.ts";
+import { printResult, refuseUnknownFormat } from "./output.ts";
 import {
   explainMistake,
   isArgumentMissing,
@@ -102,7 +102,7 @@ async function parseAndRun(
   const doubts = isHelp ? undefined : checkDashedWords(program, argv);
   const words = withNormalizedFlags(program, withLowercaseCommands(program, shielded.words));
   const runCall = ({ run, values }: Call): Promise<ExitCode> => {
-    if (doubts?.warning) around.terminal.err(`warning: ${doubts.warning}\n`);
+    if (doubts?.jobMistake) throw usageError(doubts.jobMistake);
     return runHandler(run, { ...around, args: new Arguments(values, (word) => shielded.reveal(word)), argv });
   };
   const fast = fastCall(program.commands, program.options, words);
@@ -177,7 +177,7 @@ class Parsed implements Call {
 }
 
 async function runHandler(verb: CommandHandler, run: Run): Promise<ExitCode> {
-  warnOfIgnoredFormat(run);
+  refuseUnknownFormat(run);
   const result = await verb(run);
   if (typeof result === "number") return result;
   printResult(run, result);

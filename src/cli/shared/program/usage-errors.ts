@@ -121,6 +121,9 @@ function mistypedCommand(
   return needsSubcommand && word !== undefined && !word.startsWith("-") ? { word, path } : undefined;
 }
 
+/** A guess is never one of these commands, because users run a suggestion without reading it closely. */
+const DESTRUCTIVE = /^(?:del|delete|rm|remove|revoke|destroy|abandon|prune|purge|wipe)$/;
+
 /** Suggests a subcommand of `path`, falling back to the closest match among all commands. */
 function explainUnknownCommand(
   program: CommandTree,
@@ -130,7 +133,8 @@ function explainUnknownCommand(
   const meant = path.length === 0 ? meantBy(wanted, program.name) : undefined;
   if (meant !== undefined) return `unknown command '${wanted}'; use: ${meant}`;
   for (const paths of [allPaths(path.at(-1)?.commands ?? [], path), allPaths(program.commands)]) {
-    const nearest = nearestName(wanted.toLowerCase(), [...paths.keys()]);
+    const names = [...paths.keys()].filter((name) => name === wanted || !DESTRUCTIVE.test(name));
+    const nearest = nearestName(wanted.toLowerCase(), names);
     if (nearest === undefined) continue;
     const usage = usageOf(program, paths.get(nearest) ?? []);
     if (nearest !== wanted) return `unknown command '${wanted}'; did you mean ${nearest}? ${usage}`;

@@ -1,13 +1,20 @@
+import { resolve } from "node:path";
+import { usageError } from "../../../core/base/program-error.ts";
 import { parseEndpoint } from "../../../core/base/text/endpoint-text.ts";
+import { nearestName } from "../../../core/base/text/nearest.ts";
 import { readKeyFile } from "../../../system/io/key-file.ts";
 import { formatToken } from "../../../system/io/principal-token.ts";
 import { isRegularFile } from "../../../system/io/private-file.ts";
 import type { Run } from "../program/command.ts";
 import type { Context } from "../settings/context-file.ts";
 import { contextNamed, readContexts } from "../settings/contexts.ts";
-import type { Terminal } from "../terminal/terminal.ts";
 import { type LocalNode, localNodeOf } from "./local-node.ts";
 import type { AccessOptions } from "./shared-clients.ts";
+
+/** As KVD_CONTEXT, this selects no context, not even the default one. It is not a valid name. */
+export const NO_CONTEXT = "(none)";
+/** The names of the client's variables, after `KVD_`. */
+const VARIABLES = ["ENDPOINTS", "KEY_FILE", "CONTEXT", "OUTPUT", "TIMEOUT", "CONSISTENCY"];
 
 /** A value and the name of its source, for messages. */
 type Sourced = readonly [origin: string, value: string];
@@ -16,6 +23,7 @@ type Sourced = readonly [origin: string, value: string];
 interface ClusterAccess {
   readonly endpoints: Sourced | undefined;
   readonly keyFile: Sourced | undefined;
+  readonly context: Context | undefined;
   /** The local node, if it is the target because no cluster was specified. */
   readonly local?: LocalNode;
 }
@@ -30,15 +38,15 @@ export async function accessOf(run: Run): Promise<ClusterAccess> {
 }
 
 /**
- * Flags override the environment, and both override the current context. A context's key is used with other
- * endpoints only if `--context` names that context.
+ * Flags override the environment and the default context. A context's key is used with other endpoints only if
+ * `--context` names that context.
  */
 async function namedAccessOf(run: Run): Promise<ClusterAccess> {
   const { args, terminal } = run;
   const { KVD_ENDPOINTS: endpoints, KVD_KEY_FILE: keyFile } = terminal.environment;
   const isNamed = args.has("context");
-  const isElsewhere = args.has("endpoints") || endpoints !== undefined;
-  const context = isNamed || !isElsewhere ? await contextOf(run) : undefined;
+  refuseMisspelled(run);
+  const context = await contextOf(run);
   const ofContext = {
     endpoints: [`context ${context?.name}`, context?.endpoints] as const,
     keyFile: [`context ${context?.name}`, context?.keyFile] as const,
@@ -50,6 +58,7 @@ async function namedAccessOf(run: Run): Promise<ClusterAccess> {
   ): Sourced | undefined =>
     firstSourced(isNamed ? [flag, remembered, variable] : [flag, variable, remembered]);
   return {
+    context,
     endpoints: inOrder(
       ["--endpoints", args.optionalText("endpoints")],
       ["KVD_ENDPOINTS", endpoints],
@@ -63,37 +72,37 @@ async function namedAccessOf(run: Run): Promise<ClusterAccess> {
   };
 }
 
-const warned = new WeakSet<Terminal>();
 /** A pipe can be read only once, but a command may open several clients. */
 const pipedKeys = new WeakMap<Run["args"], string>();
 
-/**
- * Warns once if the selected context is not used, although no flag asked for that. `--quiet` does not suppress the
- * warning, because the command may change the wrong cluster.
- */
-export async function warnOfUnusedContext({ args, terminal, session }: Run): Promise<void> {
-  // A session turns its flags into variables, so it is checked only at its start.
-  if (session !== undefined || args.has("endpoints") || args.has("context") || warned.has(terminal)) return;
-  warned.add(terminal);
-  const warning = await whyUnused(terminal);
-  if (warning !== undefined) terminal.err(`warning: ${warning}\n`);
+/** Only near misses are refused, because units, jobs and Kubernetes set many other variables with this prefix. */
+function refuseMisspelled({ terminal }: Run): void {
+  for (const [name, value] of Object.entries(terminal.environment)) {
+    const [, typed] = /^KV(?:D|CLI|ADM)_(.+)/.exec(name) ?? [];
+    // `watch --exec` sets KVD_KEY.
+    const meant = value && typed && name !== "KVD_KEY" ? nearestName(typed, VARIABLES) : undefined;
+    if (meant !== undefined && name !== `KVD_${meant}`)
+      throw usageError(`unknown variable ${name}; did you mean KVD_${meant}? Rename it, or unset it`);
+  }
 }
 
-async function whyUnused(terminal: Terminal): Promise<string | undefined> {
-  const { KVD_ENDPOINTS: endpoints, KVD_CONTEXT: variable } = terminal.environment;
-  // A damaged file is an error only for the commands that need it.
-  const contexts = await readContexts(terminal).catch(() => undefined);
-  const name = variable || contexts?.current;
-  if (name === undefined) return undefined;
-  const context = contexts?.all.find((one) => one.name === name);
-  if (endpoints === undefined)
-    return context !== undefined || variable
-      ? undefined
-      : `the context ${name} does not exist, so commands go to the local node; select one with kvadm context use`;
-  const own = addressesIn(context?.endpoints ?? "");
-  return addressesIn(endpoints).some((address) => own.includes(address))
+/** The variables that give a script's commands or a child process this command's cluster and key. */
+export async function selectionVariables(run: Run): Promise<Readonly<Record<string, string>>> {
+  const { endpoints, keyFile, context } = await namedAccessOf(run);
+  return {
+    ...(endpoints && { KVD_ENDPOINTS: endpoints[1] }),
+    ...(keyFile && { KVD_KEY_FILE: resolve(keyFile[1]) }),
+    ...(run.args.has("endpoints") ? { KVD_CONTEXT: NO_CONTEXT } : context && { KVD_CONTEXT: context.name }),
+  };
+}
+
+/** Describes the conflict if KVD_ENDPOINTS has none of the context's endpoints. */
+export function disagreement({ terminal }: Run, context: Context): string | undefined {
+  const endpoints = terminal.environment["KVD_ENDPOINTS"];
+  const own = addressesIn(context.endpoints);
+  return endpoints === undefined || addressesIn(endpoints).some((address) => own.includes(address))
     ? undefined
-    : `KVD_ENDPOINTS overrides the context ${name}, so commands go to ${endpoints}; unset it, or choose with --context or -E`;
+    : `KVD_ENDPOINTS is '${endpoints}', but the selected context ${context.name} has ${context.endpoints}`;
 }
 
 function addressesIn(endpoints: string): readonly string[] {
@@ -121,14 +130,29 @@ export async function keyOptionsOf(run: Run): Promise<Pick<AccessOptions, "key" 
   return { key };
 }
 
-/** The named context, or else the current one, if any. */
-async function contextOf({ args, terminal }: Run): Promise<Context | undefined> {
-  const contexts = await readContexts(terminal);
+/** The selected context, if any. Throws a usage error if it is missing, or if KVD_ENDPOINTS selects another cluster. */
+async function contextOf(run: Run): Promise<Context | undefined> {
+  const { args, terminal } = run;
   const flag = args.optionalText("context");
-  if (flag !== undefined) return contextNamed(contexts, flag, "--context");
-  const variable = terminal.environment["KVD_CONTEXT"];
-  if (variable) return contextNamed(contexts, variable, "KVD_CONTEXT");
-  return contexts.all.find(({ name }) => name === contexts.current);
+  if (flag !== undefined) return contextNamed(await readContexts(terminal), flag, "--context");
+  const { KVD_CONTEXT: variable, KVD_ENDPOINTS: endpoints } = terminal.environment;
+  if (args.has("endpoints") || variable === NO_CONTEXT) return undefined;
+  const contexts = await readContexts(terminal).catch((error: unknown) => {
+    // A service may be unable to read the home directory that it has inherited.
+    if (variable || endpoints === undefined) throw error;
+    return { current: undefined, all: [] };
+  });
+  const context = variable
+    ? contextNamed(contexts, variable, "KVD_CONTEXT")
+    : contexts.all.find(({ name }) => name === contexts.current);
+  if (context === undefined && contexts.current !== undefined)
+    throw usageError(
+      `the selected context ${contexts.current} does not exist: run kvadm context use NAME, or kvadm context use to select none`,
+    );
+  const conflict = context && disagreement(run, context);
+  if (conflict === undefined) return context;
+  const deselect = variable ? "unset KVD_CONTEXT" : "run kvadm context use to select no context";
+  throw usageError(`${conflict}: unset KVD_ENDPOINTS, ${deselect}, or choose with --context or -E`);
 }
 
 type MaybeSourced = readonly [origin: string, value: string | undefined];

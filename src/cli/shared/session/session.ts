@@ -12,7 +12,7 @@ import { parseDuration } from "../../../system/text/duration.ts";
 import type { Run, Session } from "../program/command.ts";
 import { typedAddress } from "../syntax/member-address.ts";
 import { checkAges, hasAges } from "../syntax/time-option.ts";
-import { accessOf, keyOptionsOf, warnOfUnusedContext } from "./cluster-access.ts";
+import { accessOf, keyOptionsOf } from "./cluster-access.ts";
 import { type AccessOptions, openAccess } from "./shared-clients.ts";
 
 const TIMEOUT_MS = 5_000;
@@ -86,7 +86,6 @@ export function interrupted(cause?: unknown): ProgramError {
 /** The configured endpoints, or the default port on this host. */
 export async function endpointsOf(run: Run): Promise<readonly Address[]> {
   const { endpoints } = await accessOf(run);
-  await warnOfUnusedContext(run);
   if (endpoints === undefined) return [{ host: "127.0.0.1", port: DEFAULT_PORT }];
   const [where, text] = endpoints;
   const addresses = text

@@ -3,7 +3,7 @@ import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { pointInTimeOf, TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import type { Arguments, Run } from "../program/command.ts";
-import { print } from "../program/output.ts";
+import { warn } from "../program/output.ts";
 
 export const AT_OPTION: Readonly<Record<string, Options>> = {
   at: { type: "string", describe: `as of this time: ${TIME_FORMS}` },
@@ -52,7 +52,7 @@ export function checkAges(run: Run, clockMs: number, whose: string): void {
         reason: "usage",
         code: "ambiguous_time",
       });
-    print(run, { note: `warning: ${problem}; using the first\n` });
+    warn(run, `${problem}; using the first`);
   }
 }
 

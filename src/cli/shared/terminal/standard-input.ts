@@ -46,6 +46,6 @@ function isClosed(): boolean {
 }
 
 function unreadable(reason: string, cause?: unknown): ProgramError {
-  const message = `cannot read standard input: ${reason}; pipe or redirect into it, or use < /dev/null for empty input`;
+  const message = `cannot read standard input: ${reason}; pipe or redirect into it`;
   return localError("file", message, cause);
 }

@@ -13,16 +13,16 @@ const USER_FLAGS = 0xcf;
 
 /**
  * Gives a new file the ACL, security label, other extended attributes and chattr flags of the file `from`. Returns a
- * description of each that could not be copied.
+ * description of each that could not be copied, or undefined if this system lacks the calls.
  */
-export function copyAttributes(from: string, to: string): readonly string[] {
+export function copyAttributes(from: string, to: string): readonly string[] | undefined {
   let calls: AttributeCalls | undefined;
   try {
     calls = libc().attributes;
   } catch {
     // A client may be installed without koffi.
   }
-  if (calls === undefined) return ["any ACL or extended attribute"];
+  if (calls === undefined) return undefined;
   const lostFlags = copyFlags(calls, from, to) ? [] : ["its chattr flags"];
   return [...copyExtended(calls, from, to), ...lostFlags];
 }

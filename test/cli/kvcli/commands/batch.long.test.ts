@@ -228,7 +228,8 @@ t.test("a damaged line is named, and earlier lines stay applied", async (t) => {
     status: 2,
     stderr: /line 2 is not UTF-8/,
   });
-  t.ok((await client.get("damage/a")).record !== undefined);
+  t.equal((await client.get("damage/a")).record, undefined, "the first lines are checked before any write");
+  await client.put("damage/a", "1");
   t.match(await withInput('{"key":"damage/a","value":"2"}\n', "import"), {
     status: 1,
     stderr: /another value/,
@@ -288,12 +289,12 @@ t.test("a file beyond its limit is refused without being read", async (t) => {
   t.match(terminal.stderr, /the limit for a configuration file is 262144 bytes/);
 });
 
-t.test("an import says so if a key that should expire stays permanent", async (t) => {
+t.test("a key with the same value and another lifetime is a conflict", async (t) => {
   const lines = '{"key":"stays","value":"v"}\n{"key":"stays","value":"v","ttl_ms":600000}\n';
   for (const flags of [["--dry-run"], []])
     t.match(await withInput(lines, "import", ...flags), {
-      status: 0,
-      stderr: /stays already has this value, and stays permanent/,
+      status: 1,
+      stderr: /stays already has this value, but never expires; --overwrite/,
     });
 });
 

@@ -40,3 +40,34 @@ t.test("a command that fails after some of its writes says what it has done", as
     t.match(await importing("fits", tooLong), { code: "too_large", outcome: "not_applied" });
   });
 });
+
+t.test("an empty prefix or bound deletes or restores only with --all", async (t) => {
+  const { kvcli } = cluster;
+  await kvcli("del", "--all", "--yes");
+  const revision = (await kvcli("mput", "a=1", "z=2", "-o", "value")).stdout.trim();
+  const count = async () => Number((await kvcli("count")).stdout);
+  for (const keys of [
+    ["--prefix", ""],
+    ["--range", "", "n"],
+    ["--range", "n", ""],
+    ["--prefix", "a", "--all"],
+  ])
+    for (const argv of [
+      ["del", ...keys, "--yes"],
+      ["restore", ...keys, "--rev", revision, "--yes"],
+      ["txn", `then del ${keys.map((word) => word || "''").join(" ")}`],
+    ])
+      t.match(await kvcli(...argv), { status: 2, stderr: /--all/ }, argv.join(" "));
+  t.equal(await count(), 2);
+  for (const [left, ...argv] of [
+    [0, "del", "--all", "--yes"],
+    [1, "del", "--range", "", "n", "--all", "--yes"],
+    [0, "txn", "then del --all"],
+    [1, "txn", "then del --range '' n --all"],
+  ] as const) {
+    t.match(await kvcli(...argv), { status: 0, stderr: argv[0] === "del" ? /undo this: .* --all/ : "" });
+    t.equal(await count(), left, argv.join(" "));
+    t.match(await kvcli("restore", "--all", "--rev", revision, "--yes"), { status: 0 });
+    t.equal(await count(), 2);
+  }
+});

@@ -8,29 +8,30 @@ import { runAt } from "../../../framework/processes/run-at.ts";
 
 const cluster = await sharedCluster(1);
 
-t.test("a properties file that is also a valid environment file gets a warning for its name", (t) =>
+t.test("a file's name selects the properties format, unless --format names another", (t) =>
   withDirectory(async (directory) => {
-    const warningsFor = async (name: string, ...flags: string[]) => {
+    const preview = async (name: string, ...flags: string[]) => {
       const file = join(directory, name);
       writeFileSync(file, 'quoted="text"\n');
-      return (await runAt(cluster, KVCLI, ["import", "--dry-run", "-f", file, ...flags])).stderr;
+      return (await runAt(cluster, KVCLI, ["import", "--dry-run", "-f", file, ...flags])).stdout;
     };
-    t.match(await warningsFor("app.properties"), /Java properties.*--format properties/);
-    t.notMatch(await warningsFor("app.properties", "--format", "env"), /Java/);
-    t.notMatch(await warningsFor("app.env"), /Java/);
+    t.match(await preview("app.properties"), "read as properties");
+    t.match(await preview("app.properties", "--format", "env"), "read as env");
+    t.match(await preview("app.env"), "read as env");
   }),
 );
 
-t.test("the advice for a reduced etcd dump is shown despite many other warnings, and works", (t) =>
+t.test("a reduced etcd dump is refused before any write, and the advice works", (t) =>
   withDirectory(async (directory) => {
     const file = join(directory, "dump");
-    const line = (index: number) =>
-      JSON.stringify({ key: btoa(`app/${index}`), value: btoa("one"), version: 1 });
+    const line = (index: number) => JSON.stringify({ key: btoa(`app/${index}`), value: btoa("one") });
     writeFileSync(file, Array.from({ length: 30 }, (_, index) => line(index)).join("\n"));
     const { kvcli } = cluster;
     for (const command of ["import", "mput"])
-      t.match(await kvcli(command, "-f", file), { status: 0, stderr: /not shown\n.*import --format etcd/ });
-    t.match(await kvcli("import", "-f", file, "--format", "etcd"), { status: 0, stderr: /^$/ });
+      t.match(await kvcli(command, "-f", file), { status: 2, stderr: /--format etcd/ });
+    t.equal((await kvcli("count")).stdout, "0\n");
+    for (const command of ["import", "mput"])
+      t.match(await kvcli(command, "-f", file, "--format", "etcd"), { status: 0, stderr: /^$/ });
     t.match((await kvcli("get", "app/29")).stdout, /^one\n?$/);
   }),
 );

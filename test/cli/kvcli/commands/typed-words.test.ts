@@ -48,7 +48,7 @@ t.test("exports of other stores are imported, and a dry run shows how they are r
   t.match(await kvcli("import", "-f", file), { status: 0, stdout: "2 keys put, 0 unchanged\n" });
   t.equal((await kvcli("get", "in/b")).stdout, "two words");
   writeFileSync(file, "in/c,3\n");
-  t.match(await kvcli("import", "-f", file), { status: 0, stderr: /its first line is imported as data/ });
+  t.match(await kvcli("import", "-f", file), { status: 0, stderr: /^$/ });
   t.match(await kvcli("import", "-f", file, "--format", "jsonl"), {
     status: 2,
     stderr: /line 1 is not JSON/,
@@ -75,13 +75,24 @@ t.test(
     t.equal((await kvcli("keys", "below/*")).stdout, "below/a\nbelow/b\n");
     t.match(await kvcli("keys", "*"), { status: 0, stdout: /below\/a\n/ });
     t.match(await kvcli("keys", "b*w/a"), { status: 2, stderr: /only a trailing \* is supported/ });
-    t.match(await kvcli("ls", "below/*"), {
-      status: 0,
-      stdout: "",
-      stderr: /omit the trailing \* from the prefix/,
-    });
+    for (const line of ["ls", "count", "export", "du", "get --prefix", "watch --prefix", "del -y --prefix"])
+      t.match(await kvcli(...line.split(" "), "below/*"), {
+        status: 2,
+        stdout: /^$/,
+        stderr: /omit the trailing \* from the prefix/,
+      });
+    t.match(await kvcli("count", "-k", "escaped", "below/\\x2a"), { status: 0, stdout: "0\n" });
+    await kvcli("put", "below/*.example", "3");
+    t.match(await kvcli("count", "below/*"), { status: 0, stdout: "1\n" });
   },
 );
+
+t.test("--literal stores any text", async (t) => {
+  for (const value of ["-", "@handle", "--ttl", ""]) {
+    t.match(await kvcli("put", "--literal", "--", "text", value), { status: 0 });
+    t.equal((await kvcli("get", "text", "-o", "raw")).stdout, value);
+  }
+});
 
 t.test("- and @FILE stand for a value wherever one is typed", async (t) => {
   const file = join(dir, "value");

@@ -155,7 +155,7 @@ t.test("a watch from a future revision says so", async (t) => {
   const [ahead, next] = await Promise.all(
     [at + 2, at + 1].map((from) => kvcli("watch", "mark", "--from", `${from}`, "--timeout", "2s")),
   );
-  t.match(ahead, { status: 0, stderr: `kvcli: waiting for revision ${at + 2}; the store is at ${at}\n` });
+  t.match(ahead, { status: 0, stderr: `warning: waiting for revision ${at + 2}; the store is at ${at}\n` });
   t.match(next, { status: 0, stderr: "" });
 });
 

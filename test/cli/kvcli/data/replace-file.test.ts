@@ -35,7 +35,7 @@ t.test("a file keeps its ACL and extended attributes", async (t) => {
   t.equal(setAttribute(file, ACL, ONE_READER), 0);
   // Before Linux 6.6, tmpfs has no user attributes.
   const note = setAttribute(file, "user.note", "00ff") === 0 ? "00ff" : undefined;
-  t.same(await replaceFile(file, NEW), []);
+  await replaceFile(file, NEW);
   t.same([readFileSync(file), attribute(file, ACL), attribute(file, "user.note")], [NEW, ONE_READER, note]);
 });
 
@@ -43,14 +43,22 @@ t.test("a file does not gain the default ACL of its directory", async (t) => {
   const directory = tempDirectory(t);
   const file = oldFile(directory);
   t.equal(setAttribute(directory, "system.posix_acl_default", ONE_READER), 0);
-  t.same(await replaceFile(file, NEW), []);
+  await replaceFile(file, NEW);
   t.equal(attribute(file, ACL), undefined);
 });
 
-t.test("the loss of a hard link is reported", async (t) => {
+t.test("a file with a hard link is not replaced", async (t) => {
   const file = oldFile(tempDirectory(t));
   linkSync(file, `${file}.link`);
-  t.match(await replaceFile(file, NEW), [/hard links/]);
+  await t.rejects(replaceFile(file, NEW), /would lose its hard links/);
+});
+
+t.test("a file whose ACL cannot be kept is not replaced", async (t) => {
+  const file = oldFile(tempDirectory(t));
+  t.equal(setAttribute(file, ACL, ONE_READER), 0);
+  t.capture(calls, "set", () => -1);
+  await t.rejects(replaceFile(file, NEW), /would lose its ACL/);
+  t.same([readFileSync(file, "utf8"), attribute(file, ACL)], ["old", ONE_READER]);
 });
 
 t.test("a link to a missing file stays a link, and a pipe stays a pipe", async (t) => {
@@ -60,13 +68,13 @@ t.test("a link to a missing file stays a link, and a pipe stays a pipe", async (
   await replaceFile(link, NEW);
   t.same([readlinkSync(link), readFileSync(link)], ["missing", NEW]);
   execFileSync("mkfifo", [pipe]);
-  t.same(await Promise.all([readFile(pipe), replaceFile(pipe, NEW)]), [NEW, []]);
+  t.same(await Promise.all([readFile(pipe), replaceFile(pipe, NEW)]), [NEW, undefined]);
   t.ok(statSync(pipe).isFIFO());
 });
 
-t.test("a link into a missing directory is replaced, and its loss is reported", async (t) => {
+t.test("a link into a missing directory is an error, and stays a link", async (t) => {
   const link = join(tempDirectory(t), "link");
   symlinkSync("missing/file", link);
-  t.match(await replaceFile(link, NEW), [/symbolic link/]);
-  t.same(readFileSync(link), NEW);
+  await t.rejects(replaceFile(link, NEW));
+  t.equal(readlinkSync(link), "missing/file");
 });

@@ -40,7 +40,7 @@ const word = fc.oneof(
   fc.string({ unit: fc.constantFrom(...ODD, "h", "=", "\n"), maxLength: 3 }),
 );
 
-t.test("exit code 0 without a warning means that the data arrived exactly", async () => {
+t.test("exit code 0 means that the data arrived exactly", async () => {
   const arrives = async (data: string) => {
     for (const [argv, expected] of [
       [
@@ -66,7 +66,7 @@ t.test("exit code 0 without a warning means that the data arrived exactly", asyn
     ] as const) {
       const { status, stderr, seen } = await parse(...argv);
       if (status !== 0) match(stderr, /put -- before|needs a value|not a boolean/);
-      else if (!stderr.includes("put -- before the command")) deepStrictEqual(seen, expected);
+      else deepStrictEqual(seen, expected);
     }
     deepStrictEqual((await parse("put", "--", data, data)).seen, [data, data]);
     deepStrictEqual((await parse("elect", "n", "v", "--", "job", data)).seen, ["v", "job", data]);
@@ -93,15 +93,16 @@ t.test("options and real requests for help still work", async (t) => {
   t.match(await parse("put", "k", "--help"), { status: 2, stderr: "for help, run 'kvcli put --help'" });
 });
 
-t.test("a job that will not run causes a warning", async (t) => {
+t.test("a job that would not run as written is refused", async (t) => {
   for (const [line, stderr] of [
     ["lock n --", /no command follows/],
     ["elect n v --", /no command follows/],
-    ["elect n -- job", /taken as the value/],
-    ["lock -- job", /taken as the name/],
-    ["lock --ttl 5s -- ./job daily", /taken as the name/],
-    ["lock -- sh -c job", /taken as the name/],
-    ["elect -- job daily", /taken as the name/],
+    ["elect n -- job", /value is missing/],
+    ["lock -- job", /name is missing/],
+    ["lock n job --timeout 30s", /put -- before the command/],
+    ["lock n job -- daily", /put -- before the command/],
+    ["lock -- sh -c job", /name is missing/],
+    ["elect -- job daily", /name is missing/],
     ["lock -- n job", /^$/],
     ["lock -- -n", /^$/],
     ["lock --show -- n", /^$/],
@@ -112,9 +113,41 @@ t.test("a job that will not run causes a warning", async (t) => {
     ["elect n -- -v job", /^$/],
     ["put k -- v", /^$/],
   ] as const)
-    t.match(await parse(...line.split(" ")), { status: 0, stderr }, line);
-  t.match((await run(KVCLI, "lock", "./job")).stderr, "taken as the name");
-  t.notMatch((await run(KVCLI, "lock", "/locks/job")).stderr, "warning");
+    t.match(await parse(...line.split(" ")), { status: stderr.test("") ? 0 : 2, stderr }, line);
+  for (const [line, stderr] of [
+    ["lock ./job", /would be the name/],
+    ["lock /bin/sh job", /would be the name/],
+    ["lock --ttl 5s -- ./job daily", /would be the name/],
+    ["elect n ./job", /would be the value/],
+    ["lock n -- ", /command after -- is empty/],
+    ["lock job", /there is no command/],
+    ["lock n --show -- job", /mutually exclusive/],
+    ["watch k --exec ", /--exec is empty/],
+    // These get as far as the invalid endpoint.
+    ["lock /bin/sh -- /bin/sh", /KVD_ENDPOINTS/],
+    ["lock /locks/job job", /KVD_ENDPOINTS/],
+    ["lock ./job --until-signal", /KVD_ENDPOINTS/],
+  ] as const)
+    t.match(await run(KVCLI, ...line.split(" ")), { status: 2, stderr }, line);
+});
+
+t.test("a job never gets an altered environment", async (t) => {
+  for (const line of ["lock n -- job", "elect n v -- job", "watch k --exec job"])
+    for (const FILE of ["caf\ufffd", "café"]) {
+      const terminal = new FakeTerminal({ KVD_ENDPOINTS: "invalid:port", FILE });
+      t.equal(await runProgram(KVCLI, line.split(" "), terminal), 2);
+      t.match(terminal.stderr, FILE === "café" ? /KVD_ENDPOINTS/ : /variable FILE is not UTF-8/, line);
+    }
+});
+
+t.test("no help or suggestion leads to a delete", async (t) => {
+  for (const program of [KVCLI, KVADM])
+    for (const word of ["cp", "mv", "dle", "rn", "remov"])
+      t.notMatch((await run(program, word, "a", "b")).stderr, /did you mean (?:rm|del|remove)\b/, word);
+  t.match((await run(KVCLI, "gte", "a")).stderr, "did you mean get");
+  const terminal = new FakeTerminal();
+  await runProgram(KVCLI, ["restore", "--help"], terminal);
+  t.match(terminal.stdout, /--prefix +restore .*\n.*--range +restore /);
 });
 
 t.test("no program takes a stray h for a request for help", async (t) => {
@@ -122,12 +155,10 @@ t.test("no program takes a stray h for a request for help", async (t) => {
     t.match(await run(program, "- host"), { status: 2, stderr: "put -- before" });
 });
 
-t.test("an empty safeguard is an error, and empty input a warning", async (t) => {
+t.test("an empty safeguard is an error", async (t) => {
   for (const option of ["--if-rev", "--lease", "--fence", "--ttl", "--request-id"])
     for (const words of [[option, ""], [`${option}=`]])
       t.match(await run(KVCLI, "put", "k", "v", ...words), { status: 2, stderr: "''" }, option);
-  t.match((await run(KVCLI, "put", "k", "-")).stderr, "standard input was empty");
-  t.notMatch((await run(KVCLI, "put", "k", "")).stderr, "warning");
 });
 
 t.test("a misplaced token is not printed", async (t) => {

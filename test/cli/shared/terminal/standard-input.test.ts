@@ -39,7 +39,14 @@ t.test("an input that stands for two values is refused: the second one would be 
     t.match(runWith("<<END\n1\nEND\n", argv), { status: 2, stderr: /standard input can be read only once/ });
 });
 
-t.test("an input that is empty is one", async (t) => {
-  t.match(runWith("< /dev/null", ["put", "k", "-"]), { status: 3 });
-  t.match(runWith("<<END\nEND\n", ["put", "k", "-"]), { status: 3 });
+t.test("an empty input is a value only with --allow-empty", async (t) => {
+  for (const argv of [
+    ["put", "k", "-"],
+    ["put", "k", "@/dev/stdin"],
+    ["mput", "k=-"],
+    ["txn", "then put k -"],
+  ]) {
+    t.match(runWith("< /dev/null", argv), { status: 2, stderr: /is empty: .*--allow-empty/ });
+    t.match(runWith("< /dev/null", [...argv, "--allow-empty"]), { status: 3 });
+  }
 });

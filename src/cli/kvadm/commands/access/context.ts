@@ -3,8 +3,9 @@ import { usageError } from "../../../../core/base/program-error.ts";
 import { readKeyFile } from "../../../../system/io/key-file.ts";
 import { formatTable } from "../../../../system/text/table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
+import { warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
-import { warnOfUnusedContext } from "../../../shared/session/cluster-access.ts";
+import { disagreement } from "../../../shared/session/cluster-access.ts";
 import { endpointsOf } from "../../../shared/session/session.ts";
 import type { Context, Contexts } from "../../../shared/settings/context-file.ts";
 import { contextNamed, readContexts, writeContexts } from "../../../shared/settings/contexts.ts";
@@ -53,7 +54,7 @@ async function add(run: Run): Promise<Result> {
   const endpoints = args.optionalText("endpoints") ?? terminal.environment["KVD_ENDPOINTS"];
   if (endpoints === undefined)
     throw usageError("endpoints are required: specify them with -E HOST:PORT[,HOST:PORT...]");
-  await endpointsOf(run);
+  await endpointsOf({ ...run, args: args.with("endpoints", endpoints) });
   const file = args.optionalText("key-file") ?? terminal.environment["KVD_KEY_FILE"];
   if (file !== undefined) readKeyFile(file);
   const context = { name, endpoints, keyFile: file && resolve(file) };
@@ -78,9 +79,13 @@ async function add(run: Run): Promise<Result> {
 async function use(run: Run): Promise<Result> {
   const name = run.args.optionalText("name");
   const contexts = await readContexts(run.terminal);
-  if (name !== undefined) contextNamed(contexts, name, "use");
+  const context = name === undefined ? undefined : contextNamed(contexts, name, "use");
+  const variable = run.terminal.environment["KVD_CONTEXT"];
+  if (variable && variable !== name)
+    throw usageError(`KVD_CONTEXT is ${variable}, and would override this selection: unset it first`);
   await writeContexts(run.terminal, { ...contexts, current: name });
-  await warnOfOverrides(run, name);
+  const conflict = context && disagreement(run, context);
+  if (conflict !== undefined) warn(run, `${conflict}; commands are refused until you unset the variable`);
   return {
     kind: "context_used",
     json: { name: name ?? null, changed: contexts.current !== name },
@@ -88,31 +93,20 @@ async function use(run: Run): Promise<Result> {
   };
 }
 
-async function warnOfOverrides(run: Run, current: string | undefined): Promise<void> {
-  const variable = run.terminal.environment["KVD_CONTEXT"];
-  if (variable && variable !== current)
-    run.terminal.err(
-      `warning: KVD_CONTEXT selects the context ${variable} instead; unset it to use the default\n`,
-    );
-  await warnOfUnusedContext(run);
-}
-
 async function remove(run: Run): Promise<Result> {
   const name = run.args.text("name");
   const contexts = await readContexts(run.terminal);
   contextNamed(contexts, name, "rm");
-  const current = contexts.current === name ? undefined : contexts.current;
-  await writeContexts(run.terminal, { current, all: contexts.all.filter((one) => one.name !== name) });
-  if (contexts.current === name)
-    run.terminal.err(
-      `warning: ${name} was in use; until you select another context, commands go to KVD_ENDPOINTS or the local node\n`,
-    );
-  return { kind: "context_removed", json: { name, changed: true }, text: `${name}: removed\n` };
+  // The selection stays, so that commands are refused instead of going to another cluster.
+  await writeContexts(run.terminal, { ...contexts, all: contexts.all.filter((one) => one.name !== name) });
+  const next =
+    contexts.current === name ? "next: kvadm context use NAME, or kvadm context use to select none\n" : "";
+  return { kind: "context_removed", json: { name, changed: true }, text: `${name}: removed\n${next}` };
 }
 
 async function list(run: Run): Promise<Result> {
-  const { current, all } = await readContexts(run.terminal);
-  await warnOfOverrides(run, current);
+  const { current: byDefault, all } = await readContexts(run.terminal);
+  const current = run.terminal.environment["KVD_CONTEXT"] || byDefault;
   return {
     kind: "contexts",
     json: { contexts: all.map((context) => jsonContext(context, current)) },

@@ -10,7 +10,7 @@ import {
   type RecordedCall,
 } from "../../../../tools/diagnosis/history-check.ts";
 import type { Contradiction } from "../../../../tools/diagnosis/key-history.ts";
-import { coveredMs, missingNotes } from "../../../shared/capture/coverage.ts";
+import { coveredMs, warnOfMissing } from "../../../shared/capture/coverage.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
@@ -52,6 +52,7 @@ async function check(run: Run): Promise<Result> {
   const { contradictions } = verdict;
   const spanMs = Math.max(...capture.parts.map((part) => coveredMs(capture, part, "requests")));
   const whenClean = capture.missing.length === 0 ? EXIT_CODES.done : EXIT_CODES.unhealthy;
+  warnOfMissing(run, capture);
   return {
     kind: "check_history",
     json: {
@@ -66,7 +67,6 @@ async function check(run: Run): Promise<Result> {
       })),
     },
     text: [
-      missingNotes(capture),
       `sampled in the last ${showDuration(spanMs)}: requests ${verdict.calls}, keys ${verdict.keys}, keys with several requests ${verdict.comparedKeys}\n`,
       contradictions.slice(0, DRAWINGS_MAX).map((one) => `\n${drawing(capture, one)}`),
       conclusion(verdict),

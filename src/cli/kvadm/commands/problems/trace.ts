@@ -5,7 +5,7 @@ import { refuseExisting, WholeFile } from "../../../../system/files/whole-file.t
 import { showDuration } from "../../../../system/text/duration.ts";
 import { formatTable } from "../../../../system/text/table.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
-import { coveredMs, missingNotes } from "../../../shared/capture/coverage.ts";
+import { coveredMs, warnOfMissing } from "../../../shared/capture/coverage.ts";
 import { groupOf, withGroup } from "../../../shared/capture/group-option.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
@@ -49,6 +49,7 @@ async function capture(run: Run): Promise<Result> {
   const captured = withGroup(await captureFor(run, LAST, groupOf(run) ?? 0));
   const bytes = encodeCapture(captured);
   await WholeFile.save(path, bytes, mayReplace);
+  warnOfMissing(run, captured);
   return resultOf(captured, path, bytes.length);
 }
 
@@ -69,10 +70,9 @@ function resultOf(capture: Capture, file: string, bytes: number): Result {
     kind: "capture",
     json: { file, bytes, group: capture.group, nodes, missing: capture.missing },
     text: [
-      missingNotes(capture),
       formatTable(["NODE", "REACHES BACK", "CLOCK AHEAD", "ALIGNED TO"], rows),
       `${file}: ${formatBytes(bytes)}; open it with: kvlab view ${file}\n`,
     ],
-    value: [missingNotes(capture), `${file}\n`],
+    value: `${file}\n`,
   };
 }

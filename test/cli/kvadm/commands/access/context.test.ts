@@ -4,8 +4,11 @@ import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { KVCLI } from "../../../../../src/cli/kvcli.ts";
 import { Arguments } from "../../../../../src/cli/shared/program/command.ts";
-import { accessOf, keyOptionsOf } from "../../../../../src/cli/shared/session/cluster-access.ts";
-import { endpointsOf } from "../../../../../src/cli/shared/session/session.ts";
+import {
+  accessOf,
+  keyOptionsOf,
+  selectionVariables,
+} from "../../../../../src/cli/shared/session/cluster-access.ts";
 import { contextsPath, readContexts } from "../../../../../src/cli/shared/settings/contexts.ts";
 import { readKeyFile } from "../../../../../src/system/io/key-file.ts";
 import { formatToken, newToken } from "../../../../../src/system/io/principal-token.ts";
@@ -52,15 +55,11 @@ t.test("contexts are saved for the current user only, and one of them is selecte
   t.equal(statSync(path).mode & 0o777, 0o600);
 });
 
-t.test("flags win over the environment, and both over the context in use", async (t) => {
+t.test("flags win over the environment and the context in use", async (t) => {
   const [PROD, LAB] = ["10.0.0.1,10.0.0.2", "127.0.0.1:7401"];
   t.same(await access({}), [PROD, KEY]);
   t.same(await access({}, { KVD_CONTEXT: "lab" }), [LAB, undefined]);
-  t.same(
-    await access({}, { KVD_ENDPOINTS: "e" }),
-    ["e", undefined],
-    "the key is for the context's own cluster",
-  );
+  t.same(await access({ endpoints: "e" }), ["e", undefined], "the key is for the context's own cluster");
   t.same(await access({ endpoints: "f" }, { KVD_ENDPOINTS: "e", KVD_KEY_FILE: "k" }), ["f", "k"]);
   t.same(await access({ context: "prod" }, { KVD_ENDPOINTS: "e", KVD_KEY_FILE: "k" }), [PROD, KEY]);
   t.same(await access({ context: "prod", endpoints: "f" }), ["f", KEY]);
@@ -74,41 +73,62 @@ t.test("flags win over the environment, and both over the context in use", async
   t.equal(formatToken(readKeyFile(keyFile)), TOKEN);
 });
 
-async function warnings(environment: Record<string, string>, options: object = {}): Promise<string> {
-  const terminal = new FakeTerminal({ ...HOME, ...environment });
-  const run = { args: new Arguments({ quiet: true, ...options }), terminal, argv: [] };
-  await endpointsOf(run);
-  await endpointsOf(run);
-  return terminal.stderr;
-}
+const OTHER = { KVD_ENDPOINTS: "127.0.0.1:7409" };
 
-t.test("a variable that overrides the selected context causes one warning", async (t) => {
-  const other = { KVD_ENDPOINTS: "127.0.0.1:7409" };
-  const overridden = /^warning: KVD_ENDPOINTS overrides the context prod, .*:7409;[^\n]*\n$/;
-  t.match(await warnings(other), overridden);
-  t.match(await warnings({ ...other, KVD_CONTEXT: "lab" }), /overrides the context lab/);
-  for (const argv of [["use", "prod"], ["ls"]]) {
-    const within = (environment: object) => runWith(KVADM, ["context", ...argv], { ...HOME, ...environment });
-    t.match(await within(other), { status: 0, stderr: overridden });
-    t.match(await within({ KVD_CONTEXT: "lab" }), {
-      status: 0,
-      stderr: /KVD_CONTEXT selects the context lab/,
-    });
-    t.match(await within({ KVD_CONTEXT: "prod" }), { status: 0, stderr: /^$/ });
-  }
+t.test("two selections that disagree are refused, unless a flag settles it", async (t) => {
   const script = join(dir, "empty.kv");
   writeFileSync(script, "");
-  t.match(await runWith(KVCLI, ["-f", script], { ...HOME, ...other }), { status: 0, stderr: overridden });
-  t.equal(await warnings({}), "");
-  t.equal(await warnings({ KVD_CONTEXT: "lab" }), "");
-  t.equal(await warnings({ KVD_ENDPOINTS: "10.0.0.2:7400" }), "", "a member of the same cluster");
-  t.equal(await warnings(other, { context: "lab" }), "");
-  t.equal(await warnings(other, { endpoints: "127.0.0.1" }), "");
+  for (const [program, ...argv] of [
+    [KVCLI, "del", "--all", "--yes"],
+    [KVCLI, "-f", script],
+    [KVADM, "status"],
+  ] as const)
+    t.match(await runWith(program, argv, { ...HOME, ...OTHER, KVD_CONTEXT: "lab" }), {
+      status: 2,
+      stderr: /KVD_ENDPOINTS is .*context lab .*--context or -E/,
+    });
+  await t.rejects(access({}, OTHER), /selected context prod/);
+  t.same(await access({}, { KVD_ENDPOINTS: "10.0.0.2:7400" }), ["10.0.0.2:7400", KEY], "the same cluster");
+  t.same(await access({ context: "lab" }, OTHER), ["127.0.0.1:7401", undefined]);
+  t.same(await access({ endpoints: "f" }, OTHER), ["f", undefined]);
 });
 
-t.test("a removed context is no longer selected", async (t) => {
-  t.match(await context("rm", "prod"), { status: 0, stderr: /prod was in use/ });
-  t.same(await access({}), [undefined, undefined]);
+t.test("a context is not selected behind KVD_CONTEXT", async (t) => {
+  const within = (environment: object, ...argv: string[]) =>
+    runWith(KVADM, ["context", ...argv], { ...HOME, ...environment });
+  t.match(await within({ KVD_CONTEXT: "lab" }, "use", "prod"), { status: 2, stderr: /unset it first/ });
+  t.match(await within({ KVD_CONTEXT: "lab" }, "ls"), { status: 0, stdout: /\nlab +\* / });
+  t.match(await within({ KVD_CONTEXT: "prod" }, "use", "prod"), { status: 0, stderr: /^$/ });
+  t.match(await within(OTHER, "use", "prod"), { status: 0, stderr: /commands are refused until/ });
+  t.match(await within({ KVD_ENDPOINTS: "127.0.0.1:7401" }, "add", "lab"), { status: 0 });
+});
+
+t.test("a script or a job inherits the selection", async (t) => {
+  for (const [options, environment] of [
+    [{}, {}],
+    [{ context: "lab" }, OTHER],
+    [{ endpoints: "f" }, { ...OTHER, KVD_CONTEXT: "lab" }],
+    [{ context: "prod", endpoints: "f" }, OTHER],
+  ] as const) {
+    const terminal = new FakeTerminal({ ...HOME, ...environment });
+    const variables = await selectionVariables({ args: new Arguments(options), terminal, argv: [] });
+    t.same(await access({}, { ...environment, ...variables }), await access(options, environment));
+  }
+});
+
+t.test("a misspelled variable is refused, but not those of units, jobs and Kubernetes", async (t) => {
+  for (const name of ["KVD_ENDPOINT", "KVD_KEYFILE", "KVD_CONTXT", "KVD_TIME_OUT", "KVCLI_ENDPOINTS"])
+    await t.rejects(access({}, { [name]: "x" }), /did you mean KVD_/, name);
+  const others =
+    "KEY KEY_B64 EVENT LOCK FENCE LEASE CONFIG NODE URL PORT PORT_7400_UDP SERVICE_HOST ENDS_REVISION SERVER_DATA_DIR";
+  await t.resolves(access({}, Object.fromEntries(others.split(" ").map((name) => [`KVD_${name}`, "x"]))));
+});
+
+t.test("commands are refused after the selected context is removed", async (t) => {
+  t.match(await context("rm", "prod"), { status: 0, stdout: /next: kvadm context use/ });
+  for (const environment of [{}, OTHER])
+    await t.rejects(access({}, environment), /context prod does not exist/);
+  t.same(await access({}, { KVD_CONTEXT: "lab" }), ["127.0.0.1:7401", undefined]);
   t.match(await context("rm", "prod"), { status: 2, stderr: /the contexts are lab/ });
   t.match(await context("use", "lab"), { status: 0 });
   t.match(await context("use"), { status: 0 });
@@ -120,15 +140,11 @@ t.test("a corrupt contexts file is reported and not overwritten", async (t) => {
   writeFileSync(path, "contexts: 5\n");
   t.match(await context("ls"), { status: 9, stderr: /contexts\.yaml: / });
   t.match(await context("add", "x", "-E", "10.0.0.1"), { status: 9 });
-  t.equal(await warnings({ KVD_ENDPOINTS: "127.0.0.1" }), "", "KVD_ENDPOINTS does not need the file");
+  t.same(await access({}, { KVD_ENDPOINTS: "e" }), ["e", undefined], "KVD_ENDPOINTS does not need the file");
 });
 
 t.test("the contexts file may be saved as UTF-16", async (t) => {
   const terminal = new FakeTerminal(HOME);
   writeFileSync(contextsPath(terminal) ?? "", "\ufeffcurrent: prod\r\n", "utf16le");
   t.equal((await readContexts(terminal)).current, "prod");
-});
-
-t.test("a default context that does not exist causes a warning", async (t) => {
-  t.match(await warnings({}), /the context prod does not exist/);
 });

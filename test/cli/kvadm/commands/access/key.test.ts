@@ -119,10 +119,10 @@ t.test("a cluster gets no admin whose key has nowhere to go", async (t) => {
   t.notMatch((await kvadm("key", "ls")).stdout, "admin");
 });
 
-t.test("a new token is printed despite an invalid KVD_OUTPUT", async (t) => {
+t.test("an invalid KVD_OUTPUT is refused before a user is created", async (t) => {
   const terminal = new FakeTerminal({ KVD_ENDPOINTS: cluster.endpoints().join(), KVD_OUTPUT: "yaml" });
-  t.equal(await runProgram(KVADM, ["key", "create", "--id", "seen"], terminal), 0);
-  t.match(terminal.stdout, /^\S{43,}\n$/);
+  t.equal(await runProgram(KVADM, ["key", "create", "--id", "seen"], terminal), 2);
+  t.notMatch((await kvadm("key", "ls")).stdout, "seen");
 });
 
 t.test("--read and --write limit a role that already includes them", async (t) => {
