@@ -1,4 +1,5 @@
 import { existsSync } from "node:fs";
+import { consistentPages } from "../../../client/past/consistent-pages.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { RangeItem } from "../../../core/wire/reply-messages.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
@@ -9,7 +10,7 @@ import { ownPrefix } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { PAGE_OPTIONS, pageOf, READ_OPTIONS, REVISION_OPTION, readOptionsOf } from "../data/data-options.ts";
 import { type ItemView, printItems } from "../data/item-lines.ts";
-import { listedPages, pagesUpTo } from "../data/pages-up-to.ts";
+import { pagesUpTo } from "../data/pages-up-to.ts";
 import { withPrefixClient } from "../data/prefix-client.ts";
 import { jsonMetadata } from "../data/record-text.ts";
 import { pastOf, tellRevisionAt } from "../past/points.ts";
@@ -56,7 +57,7 @@ async function ls(run: Run): Promise<ExitCode> {
       : pageOf(args, await ownPrefix(run, client));
     const options = { ...interval, ...readOptionsOf(run), ...pastOf(run.args), keysOnly: !isLong };
     await tellRevisionAt(run, client, options);
-    const pages = pagesUpTo(limit, (size) => listedPages(run, client, { ...options, ...size }, limit));
+    const pages = pagesUpTo(limit, (size) => consistentPages(client, { ...options, ...size }, limit));
     return printItems(run, pages, viewOf(isLong, isTree));
   });
   const prefix = run.args.optionalText("prefix") ?? "";

@@ -1,5 +1,6 @@
 import type { Options } from "yargs";
 import type { IntervalOptions } from "../../../client/options.ts";
+import { consistentPages } from "../../../client/past/consistent-pages.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { RangeItem } from "../../../core/wire/reply-messages.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
@@ -10,7 +11,7 @@ import { ownPrefix } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { LIMIT_OPTION, limitOf, READ_OPTIONS, REVISION_OPTION, readOptionsOf } from "../data/data-options.ts";
 import { type ItemView, printItems } from "../data/item-lines.ts";
-import { listedPages, pagesUpTo } from "../data/pages-up-to.ts";
+import { pagesUpTo } from "../data/pages-up-to.ts";
 import { withPrefixClient } from "../data/prefix-client.ts";
 import { jsonRecord, RECORD_HEADER, recordRow } from "../data/record-text.ts";
 import { DECODE_OPTIONS, decoderOf } from "../kube/options.ts";
@@ -77,7 +78,7 @@ export async function printRange(run: Run, interval: IntervalOptions): Promise<E
   const view = await viewOf(run);
   const count = await withPrefixClient(run, async (client) => {
     await tellRevisionAt(run, client, options);
-    const pages = pagesUpTo(limit, (size) => listedPages(run, client, { ...options, ...size }, limit));
+    const pages = pagesUpTo(limit, (size) => consistentPages(client, { ...options, ...size }, limit));
     return printItems(run, pages, view);
   });
   return count > 0 ? EXIT_CODES.done : EXIT_CODES.negative;

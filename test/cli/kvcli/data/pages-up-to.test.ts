@@ -26,8 +26,8 @@ t.test("ls shows one state", async (t) => {
   t.same(await whileRenaming(t, ["ls"]), { status: 0, names: ["a"], stderr: "" });
 });
 
-t.test("ls warns and continues if that state is compacted", async (t) => {
-  t.match(await whileRenaming(t, ["ls"], true), { status: 0, names: ["a", "z"], stderr: /compacted/ });
+t.test("ls fails if that state is compacted", async (t) => {
+  t.match(await whileRenaming(t, ["ls"], true), { status: 5, names: ["a"], stderr: /compacted/ });
 });
 
 t.test("export says when it may mix states", async (t) => {
