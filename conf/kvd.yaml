@@ -11,7 +11,8 @@ data_dir: /var/lib/kvd/main
 
 # Whether the node's traffic is encrypted. `encrypted` requires a data directory created from a node file
 # (`kvadm cluster new --out`). `plain` requires one without keys: traffic is neither encrypted nor authenticated,
-# and kvd listens only on loopback. `auto` accepts either kind of directory.
+# and kvd listens only on loopback. `auto` accepts either kind of directory. Unless this is `plain`, the package's
+# first start creates an encrypted node.
 # `encrypted`, `plain` or `auto`. Default: encrypted.
 security: auto
 
@@ -236,5 +237,10 @@ security: auto
 
   # Allow unauthenticated member list requests over JSON, as etcd did before 3.5.28. Patroni versions before 4.1.1
   # depend on this.
-  # on or off. Default: on.
-  # open_member_list: on
+  # on or off. Default: off.
+  # open_member_list: off
+
+  # Let `etcdctl auth enable` succeed on an unencrypted node, or with `http.auth: off`. It then protects only the etcd
+  # API, and local users keep full access through the other ports. This is meant for testing etcd clients.
+  # on or off. Default: off.
+  # partial_auth: off

@@ -70,6 +70,7 @@ function newServer(config: EtcdConfig, tls: TlsPair | undefined, context: Gatewa
   return new EtcdServer(context, {
     ...config,
     hasKeys: setup.key !== undefined,
+    hasOpenHttp: setup.http?.auth === "off",
     tls,
     certificateFlaw: context.certificateFlaw,
     node,

@@ -212,7 +212,8 @@ const SETTINGS = {
   "etcd.plain_http": onOrOff().default("off"),
   "etcd.client_cert": choice(CLIENT_CERT_RULES).default("optional"),
   "etcd.trust_authority": onOrOff().default("off"),
-  "etcd.open_member_list": onOrOff().default("on"),
+  "etcd.open_member_list": onOrOff().default("off"),
+  "etcd.partial_auth": onOrOff().default("off"),
 } as const;
 
 type Key = keyof typeof SETTINGS;

@@ -33,6 +33,8 @@ export interface EtcdSetting {
   readonly trustsAuthority: boolean;
   /** Whether the member list is available over JSON without authentication. */
   readonly hasOpenMemberList: boolean;
+  /** Whether `auth enable` succeeds although other ports need no authentication. */
+  readonly allowsPartialAuth: boolean;
 }
 
 export interface EtcdConfig extends EtcdSetting {
@@ -51,6 +53,7 @@ interface EtcdSettings {
   readonly "etcd.client_cert": EtcdSetting["clientCert"];
   readonly "etcd.trust_authority": string;
   readonly "etcd.open_member_list": string;
+  readonly "etcd.partial_auth": string;
   readonly "etcd.advertise"?: string | undefined;
 }
 
@@ -75,6 +78,7 @@ export function etcdSetting(settings: EtcdSettings): EtcdSetting | undefined {
       clientCert: settings["etcd.client_cert"],
       trustsAuthority: settings["etcd.trust_authority"] === "on",
       hasOpenMemberList: settings["etcd.open_member_list"] === "on",
+      allowsPartialAuth: settings["etcd.partial_auth"] === "on",
     }
   );
 }

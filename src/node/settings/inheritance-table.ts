@@ -51,6 +51,7 @@ const INHERITANCE: Readonly<Record<(typeof SETTING_KEYS)[number], "copied" | "ad
   "etcd.client_cert": "copied",
   "etcd.trust_authority": "copied",
   "etcd.open_member_list": "copied",
+  "etcd.partial_auth": "own",
 };
 
 export const COPIED_SETTINGS: ReadonlySet<string> = new Set(

@@ -32,7 +32,8 @@ export class KvdCluster {
     const cluster = new KvdCluster(site);
     const members = NODES.map((node) => `${node}=${ADDRESSES[node]}`);
     await site.run("apps", "kvadm cluster new", members, "--out prod");
-    site.write("kvd.yaml", "etcd:\n  listen: 0.0.0.0:2379\n");
+    // Patroni before 4.1.1 needs the open member list.
+    site.write("kvd.yaml", "etcd:\n  listen: 0.0.0.0:2379\n  open_member_list: on\n");
     for (const node of NODES) await site.run(node, `kvd init prod/${node}.node --data-dir ${node}`);
     await Promise.all(NODES.map((node) => cluster.startNode(node)));
     await cluster.run(`kvadm key create --id app --role read-write --out ${TOKEN} --cert ${CERTIFICATE}`);

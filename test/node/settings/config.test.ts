@@ -84,6 +84,7 @@ t.test(
       "etcd.client_cert": "default",
       "etcd.trust_authority": "default",
       "etcd.open_member_list": "default",
+      "etcd.partial_auth": "default",
     });
   },
 );

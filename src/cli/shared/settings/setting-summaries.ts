@@ -49,4 +49,5 @@ export const SETTING_SUMMARIES: Readonly<Record<Setting["key"], string>> = {
   "etcd.trust_authority":
     "give certificates from --tls-ca full access to the etcd API until authentication is enabled: on or off",
   "etcd.open_member_list": "allow unauthenticated etcd member list requests over JSON: on or off",
+  "etcd.partial_auth": "allow etcdctl auth enable although other ports stay open: on or off",
 };

@@ -60,6 +60,11 @@ function authMethods(store: Store, callers: Callers): Methods<"Auth"> {
     },
     async AuthEnable(_, call) {
       const table = await store.readAsAdmin(call);
+      if (callers.openPort !== undefined)
+        throw new EtcdError(
+          "FailedPrecondition",
+          `kvd: authentication would not protect the data, because ${callers.openPort}; to protect only the etcd API, set etcd.partial_auth`,
+        );
       // An encrypted cluster also stores the flag, because an etcd restored from its snapshot relies on it.
       if (table.isAuthEnabled) return store.reply(call);
       const root = table.get(ROOT);
@@ -107,8 +112,14 @@ function userMethods(store: Store): Methods<"User"> {
     },
     async UserChangePassword({ name: id, password, hashedPassword }, call) {
       const user = (await store.readAsAdmin(call)).get(id);
+      if (user !== undefined && !isKeyless(user.verifier))
+        throw new EtcdError(
+          "FailedPrecondition",
+          `kvd: ${id} has an access key, whose secret would still log in: replace it with kvadm key rotate ${id}, ` +
+            `or set a password besides it with kvadm key update ${id} --password-file`,
+        );
       // As in etcd, a user that was added without a password never gets one, and the call still succeeds.
-      const hasNone = user !== undefined && user.passwordHash === undefined && isKeyless(user.verifier);
+      const hasNone = user !== undefined && user.passwordHash === undefined;
       if (hasNone) return store.change(call, { kind: "set-password", id, passwordHash: "" }, OF_USER);
       const isHashed = password === "" && hashedPassword !== "";
       const passwordHash = isHashed

@@ -42,10 +42,13 @@ export type Peer = Omit<Credentials, "headers" | "login" | "isForStatus"> & {
 export interface CallersOptions {
   /** Whether the cluster is encrypted. */
   readonly hasKeys: boolean;
-  /** See the settings `etcd.client_cert`, `etcd.trust_authority` and `etcd.open_member_list`. */
+  /** See the settings `etcd.client_cert`, `etcd.trust_authority`, `etcd.open_member_list` and `etcd.partial_auth`. */
   readonly clientCert?: "optional" | "required" | "unnamed";
   readonly trustsAuthority?: boolean;
   readonly hasOpenMemberList?: boolean;
+  readonly allowsPartialAuth?: boolean;
+  /** Whether this node serves HTTP without authentication. */
+  readonly hasOpenHttp?: boolean;
   readonly onRefused?: OnRefused;
 }
 
@@ -107,6 +110,14 @@ export class Callers {
 
   get canBeUnchecked(): boolean {
     return !this.isEncrypted || this.#options.trustsAuthority === true;
+  }
+
+  /** Why clients could get around `auth enable`, and the fix. Undefined if they cannot, or the operator accepts it. */
+  get openPort(): string | undefined {
+    if (this.#options.allowsPartialAuth) return undefined;
+    if (!this.isEncrypted)
+      return "an unencrypted cluster serves every local user on its own port: run kvadm cluster secure";
+    return this.#options.hasOpenHttp ? "this node has http.auth: off: remove that setting" : undefined;
   }
 
   get hasOpenMemberList(): boolean {

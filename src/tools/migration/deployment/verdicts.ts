@@ -253,7 +253,7 @@ export const isSecret = (flag: string): boolean => flag.endsWith("password");
 export function settingsOfVersion(version: string): Verdict["settings"] {
   const [, minor = 0, patch = 0] = version.split(".").map((part) => Number.parseInt(part, 10));
   const isOpen = minor < 4 || patch < ({ 4: 42, 5: 28, 6: 9 }[minor] ?? 0);
-  return isOpen ? {} : { "etcd.open_member_list": "off" };
+  return isOpen ? { "etcd.open_member_list": "on" } : {};
 }
 
 function unknown(flag: string): Outcome {

@@ -26,3 +26,11 @@ t.test("a name that kvd cannot store is refused with the reason", async (t) => {
       message: `kvd: ${roleNameProblem("r".repeat(length))}`,
     });
 });
+
+t.test("auth enable fails in an unencrypted cluster, whose other ports would stay open", async (t) => {
+  const { etcd } = await sharedEtcdApi(t);
+  await t.rejects(etcd.call("Auth.AuthEnable", {}), {
+    code: "FailedPrecondition",
+    message: /would not protect the data.*kvadm cluster secure/,
+  });
+});

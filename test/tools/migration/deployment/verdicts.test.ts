@@ -113,7 +113,7 @@ t.test("etcd's 0.0.0.0 includes IPv6", async (t) => {
 
 t.test("the list of members needs a login from the release on that began to ask for one", async (t) => {
   const versions = ["3.4.41", "3.4.42", "3.5.27", "3.5.28", "3.6.8", "3.6.9", "3.7.0"];
-  const guarded = versions.filter((version) => settingsOfVersion(version)["etcd.open_member_list"] === "off");
+  const guarded = versions.filter((version) => settingsOfVersion(version)["etcd.open_member_list"] !== "on");
   t.strictSame(guarded, ["3.4.42", "3.5.28", "3.6.9", "3.7.0"]);
 });
 
