@@ -67,6 +67,16 @@ export class Trust {
     };
   }
 
+  /** Explains OpenSSL's error for a client certificate with these purposes. It reports a CA that accepts no clients as a wrong purpose. */
+  explain(error: string, purposes: readonly string[] = [CLIENT_PURPOSE]): string {
+    const isRoot = (one: X509Certificate): boolean =>
+      !this.#accepting.has(one) && this.#authorities.some((other) => isAbove(one, other));
+    const isAboutIssuer =
+      /^(?:INVALID_PURPOSE|CERT_REJECTED)$/.test(error) && purposes.includes(CLIENT_PURPOSE);
+    if (!isAboutIssuer || this.#pair.trustsRoots || !this.#authorities.some(isRoot)) return error;
+    return "its issuer accepts no clients here, because a root in tls.ca only completes the chain of its intermediates: add the issuer to tls.ca, or set tls.trust_roots: on";
+  }
+
   /** Returns the reason for rejecting a TLS-verified chain, regardless of its CA. */
   refusalOf(chain: readonly X509Certificate[]): string | undefined {
     const { revoked, allowedHosts } = this.#pair;

@@ -100,7 +100,10 @@ export class TlsIdentities {
     // If there are several common names, etcd uses the last.
     const subject = { OU: shown.subject.OU, CN: [shown.subject.CN].flat().at(-1) };
     if (!socket.authorized)
-      return this.#refuse(socket, refusalText(subject, String(socket.authorizationError)));
+      return this.#refuse(
+        socket,
+        refusalText(subject, this.#trust.explain(String(socket.authorizationError), shown.ext_key_usage)),
+      );
     const links = new Set<DetailedPeerCertificate>();
     // Root certificates are self-signed.
     for (let link = shown; link !== undefined && !links.has(link); link = link.issuerCertificate)

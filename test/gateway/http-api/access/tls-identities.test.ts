@@ -112,6 +112,14 @@ t.test(
   },
 );
 
+t.test("a client that only trustsRoots would accept is told of that setting", async (t) => {
+  const { caller } = await serve(t, ours.chain);
+  for (const issuer of [sibling, root])
+    t.match(await caller(issue("client", "app", issuer))(), /tls\.trust_roots/);
+  for (const own of [issue("server", "app", ours), issue("client", "app", undefined)])
+    t.notMatch(await caller(own)(), /trust_roots/);
+});
+
 t.test("with trustsRoots, the root above an intermediate accepts its clients too", async (t) => {
   const { caller } = await serve(t, ours.chain, { trustsRoots: true });
   for (const issuer of [ours, root]) t.match(await caller(issue("client", "app", issuer))(), ACCEPTED);
