@@ -100,6 +100,9 @@ t.test("the load names the principals of HTTP and of the etcd API", async (t) =>
     (await http(ADMIN, "GET", "/metrics")).text,
     /^kvd_principal_writes_total\{principal="web"\} [1-9]/m,
   );
+  const { text: anonymous } = await http("", "GET", "/metrics");
+  t.match(anonymous, /^kvd_principal_writes_total\{principal="\(others\)"\} [1-9]/m);
+  t.notMatch(anonymous, /"(?:web|admin)"/);
 });
 
 t.test("the list of locks has holders and waiters, and no other leased key", async (t) => {

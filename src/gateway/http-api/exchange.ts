@@ -7,7 +7,7 @@ import { toHex } from "../../core/base/bytes.ts";
 import type { Clock, Crypto, Timers } from "../../core/base/seams.ts";
 import type { KeyAccess } from "../../core/kv/access/key-access.ts";
 import { keyRefusal } from "../../core/kv/access/rights.ts";
-import type { Principal } from "./access/access.ts";
+import { type Principal, STRANGER } from "./access/access.ts";
 import { Body } from "./http/body.ts";
 import { readOptionsOf, refuseWeakChange, TIMEOUT_MS_MAX } from "./http/common-parameters.ts";
 import { refuseConditions } from "./http/entity-tags.ts";
@@ -185,6 +185,7 @@ function contextOf(input: Input, request: Request, scope: RequestScope): Context
   return {
     client: scope.client,
     rights: principal.rights,
+    isStranger: principal === STRANGER,
     source: request.ip,
     clock: scope.clock,
     timers: scope.timers,

@@ -14,7 +14,7 @@ import type { MetricEntry } from "../../core/base/metrics.ts";
 import type { Address, Clock, Crypto, Random, Timers } from "../../core/base/seams.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
-import { ANONYMOUS, type Authenticate, type Principal } from "./access/access.ts";
+import { ANONYMOUS, type Authenticate, type Principal, STRANGER } from "./access/access.ts";
 import {
   answerPlainHttp,
   type OnRefused,
@@ -215,8 +215,9 @@ export class HttpServer {
       remoteAddress: request.ip,
       subject: this.#identities?.subjectOf(request.socket),
       hasLapsed: () => this.#identities?.hasLapsed(request.socket) === true,
-      isForStatus: route.access === "status",
+      isForStatus: route.access === "status" || route.access === "optional",
     });
+    if (route.access === "optional") return verdict.kind === "accepted" ? ANONYMOUS : STRANGER;
     if (verdict.kind === "refused") {
       const challenge = verdict.status === 401 ? { headers: { "WWW-Authenticate": "Bearer" } } : {};
       const code = verdict.status === 401 ? "unauthenticated" : "forbidden";

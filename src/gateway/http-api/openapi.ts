@@ -69,7 +69,7 @@ function operationOf(route: Route): Readonly<Record<string, unknown>> {
   ]);
   const refusals = {
     ...REFUSALS,
-    ...(access === "none" ? {} : GUARDED),
+    ...(access === "none" || access === "optional" ? {} : GUARDED),
     ...(access === "write" ? CHANGED : {}),
     ...(route.fence === true ? FENCED : {}),
   };

@@ -55,5 +55,8 @@ export const ANONYMOUS: Principal = {
   whenRevoked: () => undefined,
 };
 
+/** The sender of a request to an `optional` route, if it has no valid credential. */
+export const STRANGER: Principal = { ...ANONYMOUS };
+
 /** Gives every request all permissions. For loopback only. */
 export const acceptAnonymous: Authenticate = async () => ({ kind: "accepted", principal: ANONYMOUS });

@@ -40,10 +40,11 @@ export interface Route {
   /** `*` is the rest of the path, `:name` one segment of it. */
   readonly path: string;
   /**
-   * `none` needs no principal. `status` exposes no keys or values and must work in an outage, so it accepts every
+   * `none` needs no principal. `optional` needs none either, but tells more to one.
+   * `status` exposes no keys or values and must work in an outage, so it accepts every
    * principal that this node knows, as a status request over UDP does.
    */
-  readonly access: "none" | "status" | "read" | "write";
+  readonly access: "none" | "optional" | "status" | "read" | "write";
   readonly parameters: readonly Parameter[];
   /** Absent if the route takes no body. */
   readonly bodyBytesMax?: number;
@@ -83,6 +84,8 @@ export interface Context {
   readonly client: Client;
   /** Undefined if authentication is disabled. */
   readonly rights: Rights | undefined;
+  /** Whether an `optional` route was called without a credential, although the node requires one elsewhere. */
+  readonly isStranger: boolean;
   /** The IP address of the caller. */
   readonly source: string;
   readonly clock: Clock;

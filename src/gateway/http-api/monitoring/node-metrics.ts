@@ -265,13 +265,13 @@ const FAMILIES = [
   ...(["reads", "writes", "bytes"] as const).map((what) => ({
     prefix: `principal_${what}_`,
     name: `kvd_principal_${what}_total`,
-    help: `${what} of this node's clients, by principal; all but the first 32 are grouped as (others)`,
+    help: `${what} of this node's clients, by principal; all but the first 32 are grouped as (others), as are all for a scrape without a token`,
     label: "principal",
   })),
   {
     prefix: "overloaded_seconds_",
     name: "kvd_overloaded_seconds_total",
-    help: "seconds of excessive queueing delay, by busiest principal or address",
+    help: "seconds of excessive queueing delay, by busiest principal or address; (others) for a scrape without a token",
     label: "sender",
   },
   ...[
@@ -307,6 +307,18 @@ const EVENTS = [
   "stepped_down",
   "steps_aside",
 ];
+
+/** Adds the counters of each principal and client address to those of `(others)`. */
+export function withoutClientNames(status: NodeStatus): NodeStatus {
+  const named = FAMILIES.filter(({ label }) => label === "principal" || label === "sender");
+  const counters = new Map<string, number>();
+  for (const [key, count] of status.counters) {
+    const family = named.find(({ prefix }) => key.startsWith(prefix));
+    const name = family === undefined ? key : `${family.prefix}(others)`;
+    counters.set(name, (counters.get(name) ?? 0) + count);
+  }
+  return { ...status, counters };
+}
 
 /** A node's metrics in the Prometheus text format. Durations are seconds, sizes bytes. */
 export function nodeMetrics(status: NodeStatus): Promise<string> {

@@ -13,7 +13,10 @@ import { simulatedGateway } from "../simulated-gateway.ts";
 t.test("node and HTTP metrics are served without a token", async (t) => {
   const refuseAll = async () => ({ kind: "refused", status: 401, message: "no" }) as const;
   const { ask } = simulatedGateway(t, refuseAll);
-  t.equal(metricsRoute({ version: "", node: "", address: { host: "127.0.0.1", port: 1 } }).access, "none");
+  t.equal(
+    metricsRoute({ version: "", node: "", address: { host: "127.0.0.1", port: 1 } }).access,
+    "optional",
+  );
   t.match(await ask("GET /kv/get?key=a"), { status: 401 });
   const { status, text, headers } = await ask("GET /metrics");
   t.equal(status, 200);
