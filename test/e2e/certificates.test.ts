@@ -119,6 +119,31 @@ t.test("a client cannot renegotiate TLS, before or after a renewal", async (t) =
   t.match(await renegotiation(), { code: "ERR_SSL_NO_RENEGOTIATION" });
 });
 
+/** The days until the file's first certificate expires. */
+function daysLeft(name: string): number | undefined {
+  const [own] = certificatesIn(file(name));
+  return own && Math.round((expiryMsOf(own) - Date.now()) / 86_400_000);
+}
+
+t.test("a renewal keeps the lifetime", async (t) => {
+  await kvadm("cert renew --valid 30d");
+  for (const line of ["cert renew", "cert renew --if-expiring 90d"]) {
+    const before = file("n1/tls.pem");
+    t.match(await kvadm(line), { status: 0, stderr: /^$/ });
+    t.not(file("n1/tls.pem"), before);
+    t.equal(daysLeft("n1/tls.pem"), 30, line);
+  }
+  await kvadm("key create --id brief");
+  await kvadm("cert issue brief --valid 7d --out @/brief.pem");
+  for (const line of ["cert issue brief --force --out @/brief.pem", "key rotate brief --cert @/brief.pem"]) {
+    t.match(await kvadm(line), { status: 0 });
+    t.equal(daysLeft("brief.pem"), 7, line);
+  }
+  await kvadm("cert new-authority --ca @/brief --valid 100d");
+  await kvadm("cert renew-authority --ca @/brief");
+  t.equal(daysLeft("brief/ca.crt"), 100);
+});
+
 t.test("a renewal keeps the hosts, and the doctor and the metrics know its date", async (t) => {
   t.match(await kvadm("cert renew --host kvd.example --valid 5d"), { status: 0, stdout: /kvd\.example/ });
   const [own] = certificatesIn(file("n1/tls.pem"));
@@ -127,7 +152,7 @@ t.test("a renewal keeps the hosts, and the doctor and the metrics know its date"
   t.match(await ask("/metrics"), /^kvd_certificate_fits_address 1$/m);
   t.match((await kvadm("doctor")).stdout, /n1: its certificate expires in 5 days/);
   t.match(await kvadm("cert renew-authority --valid 4000d"), { status: 0 });
-  t.match(await kvadm("cert renew"), { status: 0 });
+  t.match(await kvadm("cert renew --valid 730d"), { status: 0 });
   t.notMatch((await kvadm("doctor")).stdout, /certificate/);
   const { nodes } = JSON.parse((await kvadm("cert ls -o json")).stdout);
   const [authority] = certificatesIn(file("secrets/ca.crt"));
@@ -145,7 +170,7 @@ t.test("--if-expiring renews only what is due, and status warns until then", asy
   t.match((await kvadm("status")).stdout, /^warning: n1: its certificate expires in 29 days, and nothing/m);
   await kvadm("cert new-authority --ca @/foreign");
   t.match(await renew("--ca @/foreign"), { status: 0, stdout: /^skipped: n1 .* another CA\nrenewed: none/m });
-  t.match(await renew(), { ...renewed, stderr: /n1 had a certificate with a shorter lifetime/ });
+  t.match(await renew("--valid 730d"), renewed);
   const pem = file("n1/tls.pem");
   t.ok(certificatesIn(pem)[0]?.checkHost("kvd.example"));
   t.match(await renew(), none);
@@ -155,8 +180,9 @@ t.test("--if-expiring renews only what is due, and status warns until then", asy
   await kvadm("cert renew-authority --valid 20d");
   await kvadm("cert renew");
   t.match(await renew(), { status: 1, stdout: /renewed: none/, stderr: /n1: .*cert renew-authority/ });
-  await kvadm("cert renew-authority");
+  await kvadm("cert renew-authority --valid 3650d");
   t.match(await renew(), renewed);
+  t.equal(daysLeft("n1/tls.pem"), 730, "a lifetime that the CA cut short is not kept");
   t.match((await kvadm("status")).stdout, /^warning: n1: the previous CA certificate expires in 20 days/m);
   rmSync(join(dir, "n1/previous-ca.crt"));
   t.notMatch((await kvadm("status")).stdout, /previous CA/);

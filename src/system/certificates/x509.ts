@@ -2,9 +2,8 @@ import { createHash, type KeyObject, randomBytes, sign, X509Certificate } from "
 import { isIP } from "node:net";
 import { AsnConvert, OctetString } from "@peculiar/asn1-schema";
 import * as asn from "@peculiar/asn1-x509";
+import { BACKDATED_MS } from "../io/certificates.ts";
 
-/** Certificates are backdated by one day to allow for clock skew. */
-const BACKDATED_MS = 24 * 3_600_000;
 const SERIAL_BYTES = 16;
 const ATTRIBUTES = { OU: "2.5.4.11", CN: "2.5.4.3" } as const;
 /** SHA-256 signature algorithms by signer key type (RFC 5758, RFC 4055). */

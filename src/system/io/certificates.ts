@@ -43,3 +43,6 @@ export function fitsHost(own: X509Certificate, host: string, isFromKvadm: boolea
   const hasName = hostsOf(own).some((one) => isIP(one) === 0 && one !== "localhost");
   return !isFromKvadm && (hasName || isIP(host) === 0) ? undefined : false;
 }
+
+/** kvadm backdates its certificates by one day, to allow for clock skew. */
+export const BACKDATED_MS = 24 * 3_600_000;

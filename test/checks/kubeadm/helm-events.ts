@@ -105,8 +105,14 @@ export async function renewCertificates([node]: Nodes): Promise<void> {
       sed 's/--if-expiring=90d/--valid=30d/' | kubectl create -f -
       kubectl wait --for condition=Complete --timeout 2m job/short`);
     await node.until(`{ ${expiry} || true; } | grep "will expire"`);
+    const short = (await node.run(`${CERTIFICATE} -serial | grep ^serial=`)).trim();
     await node.run(`${quoted("kubectl create job renew --from cronjob/kvd-cert-renew")}
       kubectl wait --for condition=Complete --timeout 2m job/renew`);
+    await node.until(`${CERTIFICATE} -serial | grep ^serial= | grep -vx ${short}`);
+    // The renewal keeps the short lifetime, about which later steps would get a warning.
+    await node.run(`kubectl create job long --from cronjob/kvd-cert-renew --dry-run=client -o json |
+      sed 's/--if-expiring=90d/--valid=730d/' | kubectl create -f -
+      kubectl wait --for condition=Complete --timeout 2m job/long`);
     await node.until(expiry);
   });
   step("the admin Secret returns from its copy, and the CronJob adds a name");

@@ -118,7 +118,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
     effect: "risk",
     fix: onDisk("chmod o= main/tls.pem"),
   },
-  "deleted-certificate": { make: onDisk("rm main/tls.pem"), effect: "risk", fix: renew() },
+  "deleted-certificate": { make: onDisk("rm main/tls.pem"), effect: "risk", fix: renew("--valid 730d") },
   "truncated-certificate": { make: onDisk("truncate -s 500 main/tls.pem"), effect: "risk", fix: renew() },
   "mismatched-key": {
     make: install(async (ca, { name, address, pem }) => {

@@ -1,12 +1,31 @@
 import type { X509Certificate } from "node:crypto";
 import type { Authority } from "../../../system/certificates/authority.ts";
-import { expiryDayOf, expiryMsOf, isExpired, isSignedBy } from "../../../system/io/certificates.ts";
+import {
+  BACKDATED_MS,
+  expiryDayOf,
+  expiryMsOf,
+  isExpired,
+  isSignedBy,
+} from "../../../system/io/certificates.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 
 // The rules for unattended renewal, where nobody would notice a certificate that clients reject.
 
-/** Half of the time by which certificates are backdated. */
-const CLOCK_AHEAD_MS_MAX = 12 * 3_600_000;
+const CLOCK_AHEAD_MS_MAX = BACKDATED_MS / 2;
+const MINUTE_MS = 60_000;
+
+/**
+ * The lifetime that was chosen for the first certificate, which its replacement keeps. Undefined if another tool issued it, or
+ * if it merely ends with one of the CAs that follow it.
+ */
+export function keptLifetimeMs([own, ...authorities]: readonly X509Certificate[]): number | undefined {
+  if (own === undefined || !/^(?:CN=kvd node|CN=kvd authority|OU=kvd key) /m.test(own.subject))
+    return undefined;
+  if (authorities.some((one) => expiryMsOf(one) === expiryMsOf(own))) return undefined;
+  const lifetimeMs = expiryMsOf(own) - Date.parse(own.validFrom) - BACKDATED_MS;
+  // Dates have whole seconds, and each renewal would otherwise lose one.
+  return Math.max(1, Math.round(lifetimeMs / MINUTE_MS)) * MINUTE_MS;
+}
 
 /** Another CA's certificate is never due, even if `ca.crt` lists that CA, because its clients may trust no other. */
 export function isDue(held: X509Certificate, authority: Authority, withinMs: number): boolean {

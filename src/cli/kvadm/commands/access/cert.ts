@@ -25,7 +25,7 @@ import { parseDuration } from "../../../../system/text/duration.ts";
 import { compareNames, memberNamed } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
-import { print, tableText } from "../../../shared/program/output.ts";
+import { tableText } from "../../../shared/program/output.ts";
 import type { Json, Result, Text } from "../../../shared/program/result.ts";
 import { isEncrypted, keyOptionsOf } from "../../../shared/session/cluster-access.ts";
 import { withClient } from "../../../shared/session/session.ts";
@@ -40,8 +40,8 @@ import {
   HOST_OPTION,
   validMsOf,
 } from "../../secrets/certificate-options.ts";
-import { earlierCertificate } from "../../secrets/client-certificate.ts";
-import { isDue, renewalObstacle } from "../../secrets/due-certificate.ts";
+import { clientCertificate, earlierCertificate } from "../../secrets/client-certificate.ts";
+import { isDue, keptLifetimeMs, renewalObstacle } from "../../secrets/due-certificate.ts";
 import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
 import { sharedHostsOf } from "../../secrets/shared-hosts.ts";
 
@@ -69,7 +69,7 @@ export const certCommand: Command = {
       options: {
         ...CA_OPTION,
         ...HOST_OPTION,
-        ...valid("730d"),
+        ...valid("unchanged, or 730d"),
         force: { type: "boolean", describe: "also replace certificates issued by another CA" },
         ...ifMissingOption("a node has a valid certificate from this CA for these hosts"),
         "if-expiring": {
@@ -92,7 +92,7 @@ export const certCommand: Command = {
       positionals: { id: { type: "string", describe: "the principal's id" } },
       options: {
         ...CA_OPTION,
-        ...valid("until the CA expires"),
+        ...valid("that of the replaced file, or until the CA expires"),
         out: {
           type: "string",
           describe: "the output file for the certificate and key, with mode 0600 [ID.pem]",
@@ -114,7 +114,7 @@ export const certCommand: Command = {
       usage: "renew-authority",
       describe: "renew the CA certificate",
       details: "The CA key and all issued certificates remain valid.",
-      options: { ...CA_OPTION, ...valid("3650d") },
+      options: { ...CA_OPTION, ...valid("unchanged") },
       examples: [["$0 cert renew-authority", "then run kvadm cert renew and distribute the new ca.crt"]],
       run: renewAuthority,
     },
@@ -150,7 +150,7 @@ async function renew(run: Run): Promise<Result> {
     const hosts = [address.host, ...kept];
     if (run.args.flag("if-missing") && old !== undefined && serves(old, authority, hosts)) return held;
     changed = true;
-    const text = await authority.forNode(name, hosts.map(certifiedHost), validMs);
+    const text = await authority.forNode(name, hosts.map(certifiedHost), validMs ?? keptLifetimeMs(held));
     return certificatesIn(await client.operator.installCertificate(address, text));
   });
   return {
@@ -166,8 +166,8 @@ async function renewExpiring(run: Run): Promise<Result> {
   const withinMs = parseDuration(run.args.text("if-expiring"), "--if-expiring", {
     msMax: AUTHORITY_VALID_MS,
   });
-  const validMs = validMsOf(run) ?? NODE_VALID_MS;
-  if (withinMs >= validMs)
+  const validMs = validMsOf(run);
+  if (withinMs >= (validMs ?? NODE_VALID_MS))
     throw usageError(
       "--if-expiring must be shorter than --valid, or every run would renew every certificate",
     );
@@ -183,13 +183,13 @@ async function renewExpiring(run: Run): Promise<Result> {
     if (!isDue(old, authority, withinMs)) return held;
     const obstacle = renewalObstacle(old, authority, (await client.status(address)).measures?.wallMs);
     if (obstacle !== undefined) return obstacle;
-    const text = await authority.forNode(name, [address.host, ...hostsOf(old)].map(certifiedHost), validMs);
+    const text = await authority.forNode(
+      name,
+      [address.host, ...hostsOf(old)].map(certifiedHost),
+      validMs ?? keptLifetimeMs(held),
+    );
     const installed = await client.operator.installCertificate(address, text);
     renewed.push(name);
-    if (!run.args.has("valid") && expiryMsOf(old) - Date.parse(old.validFrom) < validMs)
-      print(run, {
-        note: `kvadm: warning: ${name} had a certificate with a shorter lifetime than the default; to keep lifetimes short, renew with --valid\n`,
-      });
     return certificatesIn(installed);
   });
   renewed.sort(compareNames);
@@ -281,7 +281,7 @@ function expiryOf(certificate: X509Certificate | undefined): string | null {
 }
 
 async function issue(run: Run): Promise<Result> {
-  const [id, validMs] = [run.args.text("id"), validMsOf(run)];
+  const id = run.args.text("id");
   const authority = await authorityOf(run);
   const principal = await withClient(run, (client) => findPrincipal(client, id));
   if (principal === undefined)
@@ -292,7 +292,7 @@ async function issue(run: Run): Promise<Result> {
     );
   const file = run.args.optionalPath("out") ?? `${id}.pem`;
   const earlier = earlierCertificate(run, file, authority, principal);
-  const text = earlier?.toString() ?? (await authority.forClient(id, principal.keyTag, validMs));
+  const text = earlier?.toString() ?? (await clientCertificate(run, file, principal));
   if (earlier === undefined) await WholeFile.save(file, Buffer.from(text), run.args.flag("force"));
   const [certificate] = certificatesIn(text) as [X509Certificate];
   return {
@@ -331,7 +331,8 @@ async function createAuthority(run: Run): Promise<Result> {
 
 async function renewAuthority(run: Run): Promise<Result> {
   const directory = await authorityDirectoryOf(run);
-  const authority = await (await authorityOf(run)).extended(validMsOf(run));
+  const old = await authorityOf(run);
+  const authority = await old.extended(validMsOf(run) ?? keptLifetimeMs([old.certificate]));
   await WholeFile.save(
     join(directory, AUTHORITY_CERT_FILE),
     Buffer.from(authority.trusted.join("")),
