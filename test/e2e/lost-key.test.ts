@@ -8,22 +8,24 @@ import { REPOSITORY } from "../framework/repository.ts";
 
 const cwd = scratchDirectory();
 const PATH = [join(REPOSITORY, "bin"), dirname(process.execPath), process.env["PATH"]].join(":");
-const WARNED = { status: 0, stderr: /warning: .* the new key is lost/ };
+const REFUSED = { status: 2, stderr: /would discard the only copy/ };
 t.setTimeout(120_000);
 
 const shell = (line: string, env: NodeJS.ProcessEnv) =>
   spawnSync("bash", ["--norc", "-c", line], { cwd, env: { PATH, ...env }, encoding: "utf8" });
 
-t.test("key create fails on a closed pipe, and warns if its output is discarded", async (t) => {
+t.test("key create fails on a closed pipe, and is refused if its output is discarded", async (t) => {
   const cluster = await startCluster(t, { nodes: 1, isEncrypted: true });
   const env = { KVD_ENDPOINTS: cluster.endpoints().join(), KVD_KEY_FILE: cluster.keyFile };
   const create = "kvadm key create --role admin --id";
   t.match(shell(`exec > >(:); wait $!; ${create} a`, env), { status: 9, stderr: "kvadm key rotate a" });
-  t.match(shell(`${create} b 1<>/dev/null`, env), WARNED);
+  t.match(shell(`${create} b 1<>/dev/null`, env), REFUSED);
+  t.match(shell("kvadm key rotate admin >/dev/null", env), REFUSED);
+  t.match(shell(`${create} b --out b.key >/dev/null`, env), { status: 0 });
   t.match(shell(`${create} c >token`, env), { status: 0, stderr: /^kvadm: c created/ });
 });
 
-t.test("cluster bootstrap warns if its output is discarded", async (t) => {
+t.test("cluster bootstrap is refused if its output is discarded", async (t) => {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const env = {
     KVD_ENDPOINTS: address,
@@ -32,5 +34,5 @@ t.test("cluster bootstrap warns if its output is discarded", async (t) => {
     KVD_SERVER_NAME: "kvd-0",
     KVD_SERVER_DATA_DIR: join(cwd, "main"),
   };
-  t.match(shell("kvadm cluster bootstrap 1<>/dev/null", env), WARNED);
+  t.match(shell("kvadm cluster bootstrap 1<>/dev/null", env), REFUSED);
 });

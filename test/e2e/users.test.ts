@@ -161,12 +161,16 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
     t.match(stderr, /changed later: ada;/);
   });
 
-  await t.test("kvadm names the access that a change leaves in force", async (t) => {
-    t.match(await kvadm(["key", "update", "ada", "--role", "none"]), {
-      status: 0,
-      stderr: /keeps the permissions of its etcd roles \(app\)/,
-    });
-    t.match(await kvadm(["key", "rotate", "ada"]), { status: 0, stderr: /password of ada stays valid/ });
+  await t.test("a change that would leave other access in force is refused", async (t) => {
+    const run = (line: string) => kvadm(line.split(" "));
+    t.match(await run("key update ada --role none"), { status: 2, stderr: /etcd roles \(app\)/ });
+    t.match(await run("key update ada --role none --keep-roles"), { status: 0 });
+    t.match(await run("key rotate ada"), { status: 2, stderr: /password, which would stay valid/ });
+    t.match(await run("key rotate ada --keep-password"), { status: 0 });
+    for (const name of ["nightly", "shop"])
+      await t.rejects(admin.call("Auth.UserChangePassword", { name, password: "next" }), {
+        message: /has an access key.*kvadm key rotate/,
+      });
   });
 
   await t.test("auth enable reaches etcd's file, and the users without a password are named", async (t) => {

@@ -6,7 +6,7 @@
 import { createHash } from "node:crypto";
 import type { Client } from "../../client/client.ts";
 import type { HeldLease } from "../../client/locks/held-lease.ts";
-import { hasCode, KvdError } from "../../core/base/errors.ts";
+import { hasCode } from "../../core/base/errors.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import { RESERVATION_LEASES } from "../../core/kv/stop-reservation.ts";
 import { pause } from "../../system/io/system-timers.ts";
@@ -62,39 +62,40 @@ export function isLockLost(error: unknown): boolean {
   return error instanceof ProgramError && error.code === "lock_lost";
 }
 
-/** Undefined if the cluster cannot grant a lease, as with exhausted disks, or the caller may not. The command may be the repair, or a no-op, so it runs anyway. */
+/**
+ * Undefined if the disks are too full for a lease, because the command may be the repair. Also undefined for a caller
+ * that may not have one, and so can change nothing.
+ */
 async function acquire(run: Run, client: Client, subject: string): Promise<HeldLease | undefined> {
-  const leaseId = RESERVATION_LEASES.first + createHash("sha256").update(subject).digest().readUInt32BE();
+  let hash = createHash("sha256").update(subject).digest();
+  let isWaiting = false;
   const endMs = performance.now() + Math.max(WAIT_MS_MIN, timeoutOf(run));
   const obstacle = `another kvadm command is changing ${subject}`;
-  for (let attempt = 0; performance.now() < endMs; attempt++) {
+  while (performance.now() < endMs) {
+    const leaseId = RESERVATION_LEASES.first + hash.readUInt32BE();
     try {
       const { lease } = await client.lease(leaseId);
       if (lease === undefined) return await grant(client, leaseId);
-      // A user may choose any lease ID. That must not keep an admin from rotating its key or restricting it.
+      // A user may choose any lease ID. That must not block an admin, so all commands move on to the same next one.
       if (lease.owner !== undefined || lease.ttlMs !== TTL_MS) {
-        const note = `kvadm: warning: another client has lease ${leaseId}, so this command runs without its lock\n`;
-        return void print(run, { note });
+        hash = createHash("sha256").update(hash).digest();
+        continue;
       }
     } catch (error) {
-      if (hasCode(error, "forbidden")) return undefined;
+      if (hasCode(error, "forbidden") || hasCode(error, "no_space")) return undefined;
       if (!hasCode(error, "lease_exists") && !hasCode(error, "lease_not_found")) throw error;
     }
-    if (attempt === 0) print(run, { note: `kvadm: waiting: ${obstacle}\n` });
+    if (!isWaiting) print(run, { note: `kvadm: waiting: ${obstacle}\n` });
+    isWaiting = true;
     await pause(POLL_MS);
   }
   const message = `${obstacle}, so nothing was changed: repeat this one when it has finished`;
   throw new ProgramError(message, { reason: "notApplied", code: "timeout" });
 }
 
-async function grant(client: Client, leaseId: number): Promise<HeldLease | undefined> {
+async function grant(client: Client, leaseId: number): Promise<HeldLease> {
   const sentMs = performance.now();
-  try {
-    await client.grantLease({ leaseId, ttlMs: TTL_MS });
-  } catch (error) {
-    if (!(error instanceof KvdError) || hasCode(error, "lease_exists")) throw error;
-    return undefined;
-  }
+  await client.grantLease({ leaseId, ttlMs: TTL_MS });
   const lease = await client.holdLease(leaseId);
   // After a pause, the lease that was just renewed may be another command's.
   if (performance.now() - sentMs >= TTL_MS) lease.lose("may have expired");

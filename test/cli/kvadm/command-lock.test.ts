@@ -7,6 +7,7 @@ import type { HeldLease } from "../../../src/client/locks/held-lease.ts";
 import { openClient } from "../../../src/client/open.ts";
 import { Operator } from "../../../src/client/operator.ts";
 import { present } from "../../../src/core/base/assert.ts";
+import { failure, KvdError } from "../../../src/core/base/errors.ts";
 import { startCluster } from "../../framework/clusters/test-cluster.ts";
 import { override, restoreOverrides } from "../../framework/override.ts";
 
@@ -42,16 +43,22 @@ t.test("a user's lease with the ID of a lock does not block an admin", async (t)
   const { leaseId = 0, ttlMs } = present(lock, "the command took a lock");
   const app = await openClient({ endpoints: cluster.endpoints(), keyFile });
   t.teardown(() => app.close());
-  const unlocked = { status: 0, stderr: /runs without its lock/ };
+  const ownLocks: number[] = [];
+  const done = { status: 0, stderr: /^(?!.*warning)/s };
 
   await app.grantLease({ leaseId, ttlMs });
   const held = await app.holdLease(leaseId);
-  t.match(await cluster.kvadm("key", "update", "app", "--prefix", ""), unlocked, "a restricted user's lease");
+  override(Client.prototype, "holdLease", (holdLease) => (id) => {
+    ownLocks.push(id);
+    return holdLease(id);
+  });
+  t.match(await cluster.kvadm("key", "update", "app", "--all"), done, "a restricted user's lease");
   held.stop();
   await app.revokeLease(leaseId);
 
   await app.grantLease({ leaseId, ttlMs: 3_600_000 });
-  t.match(await cluster.kvadm("key", "rotate", "app"), unlocked, "a lease without an owner");
+  t.match(await cluster.kvadm("key", "rotate", "app"), done, "a lease without an owner");
+  t.strictSame(ownLocks, [ownLocks[0], ownLocks[0]], "both took the same other lock");
 });
 
 t.test("a command that takes a lock accepts its access key from a pipe", async (t) => {
@@ -64,7 +71,7 @@ t.test("a command that takes a lock accepts its access key from a pipe", async (
   t.match(await cluster.kvadmLine("key create --id piped --format 2 --key-file @/pipe"), { status: 0 });
 });
 
-t.test("an update that outlasts its lock succeeds with a warning", async (t) => {
+t.test("an update that outlasts its lock has an unknown outcome", async (t) => {
   await cluster.kvadmLine("key create --id late");
   const expire = lockExpiry();
   override(Client.prototype, "changeAccess", (changeAccess) => async (...args) => {
@@ -72,13 +79,24 @@ t.test("an update that outlasts its lock succeeds with a warning", async (t) => 
     return changeAccess(...args);
   });
   t.match(await cluster.kvadmLine("key update late --prefix c/ -q"), {
-    status: 0,
+    status: 4,
     stderr: /outlasted its lock/,
   });
 });
 
-t.test("a replacement of a name that was never a member succeeds with a warning", async (t) => {
-  t.match(await cluster.kvadmLine("member replace n44 n1 -q"), {
+t.test("a command whose lock is not granted changes nothing", async (t) => {
+  override(
+    Client.prototype,
+    "grantLease",
+    () => () => Promise.reject(new KvdError(failure("timeout", "unknown", "no answer"))),
+  );
+  t.match(await cluster.kvadmLine("key update late --prefix d/"), { status: 4 });
+  t.match(await cluster.kvadmLine("key ls"), { stdout: /^late +read-write +c\//m });
+});
+
+t.test("a replacement of a name that was never a member requires --if-missing", async (t) => {
+  t.match(await cluster.kvadmLine("member replace n44 n1"), { status: 2, stderr: /add --if-missing/ });
+  t.match(await cluster.kvadmLine("member replace n44 n1 --if-missing -q"), {
     status: 0,
     stderr: /no member was ever named 'n44'/,
   });

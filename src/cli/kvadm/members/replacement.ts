@@ -3,6 +3,7 @@ import { usageError } from "../../../core/base/program-error.ts";
 import type { MembersView } from "../../../core/wire/member-messages.ts";
 import { halfDone, type Replacement, wasMember } from "../../../tools/members/replacement.ts";
 import type { Run } from "../../shared/program/command.ts";
+import { warn } from "../../shared/program/output.ts";
 import { demandYes } from "../../shared/terminal/confirmation.ts";
 
 /** Throws unless the user means to resume a replacement. If that is unclear, prompts or requires `--yes`. */
@@ -26,8 +27,8 @@ export async function confirmHalfDone(run: Run, view: MembersView, replacement: 
 }
 
 /**
- * A finished replacement can be repeated, also on a rebuilt cluster that never had the old node. But if the new node's
- * replacement looks unfinished, an unknown name is a typing error, and success would be a wrong answer.
+ * A finished replacement can be repeated, and with `--if-missing` also on a rebuilt cluster that never had the old node.
+ * But if the new node's replacement looks unfinished, an unknown name is always a typing error.
  */
 export async function checkFormerMember(
   run: Run,
@@ -44,5 +45,7 @@ export async function checkFormerMember(
     (name) => name !== fresh && halfDone(view, { old: name, fresh }) === "likely",
   );
   if (verdict === "no" && isUnfinished) throw usageError(message);
-  run.terminal.err(`kvadm: warning: ${message}\n`);
+  if (verdict === "no" && !run.args.flag("if-missing"))
+    throw usageError(`${message}. If the cluster was rebuilt without it, add --if-missing`);
+  warn(run, message);
 }

@@ -9,7 +9,6 @@ import { WholeFile } from "../../../system/files/whole-file.ts";
 import { readKeyFile } from "../../../system/io/key-file.ts";
 import { verifierOf } from "../../../system/io/principal-token.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { print } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { differs, findsEarlierFile } from "../../shared/syntax/if-missing.ts";
 import { findPrincipal, withAdmin } from "./admin-client.ts";
@@ -23,8 +22,6 @@ interface WantedKey extends OwnRights {
   readonly id: string;
   readonly format: KeyFormat;
   readonly hasPassword: boolean;
-  /** What the same options granted before 0.10.0. A script that created its user then must still succeed. */
-  readonly unlimited: OwnRights;
 }
 
 /**
@@ -87,16 +84,15 @@ async function completeFiles(run: Run, { id, keyTag = "" }: PrincipalItem): Prom
 
 /** The cluster does not reveal a password's hash, so only its presence is compared. */
 function refuseOtherRights(run: Run, wanted: WantedKey, found: PrincipalItem): void {
-  const { id, format, hasPassword, unlimited } = wanted;
-  const has = (rights: OwnRights): boolean => rightsText(found) === rightsText(rights);
-  if (!(has(wanted) || has(unlimited)) || hasPassword !== Boolean(found.passwordTag))
+  const { id, format, hasPassword } = wanted;
+  if (
+    rightsText(found) !== rightsText(wanted) ||
+    found.roles !== undefined ||
+    hasPassword !== Boolean(found.passwordTag)
+  )
     throw differs(
       `${id} exists with different permissions or a different password: see kvadm key ls, and change it with kvadm key update`,
     );
-  if (!has(wanted))
-    print(run, {
-      note: `kvadm: warning: ${id} has access to all keys; to limit it, pass the same permissions to kvadm key update ${id}\n`,
-    });
   if (run.args.has("format") && format !== found.format)
     throw differs(
       `the key of ${id} has format ${found.format}: kvadm key rotate ${id} --format ${format} replaces it`,

@@ -8,11 +8,12 @@ import type { KeyFormat } from "../../../core/base/verifier.ts";
 import { keyTagOf } from "../../../core/kv/access/certified.ts";
 import { formatToken, newToken, type Token, verifierOf } from "../../../system/io/principal-token.ts";
 import type { Run } from "../../shared/program/command.ts";
+import { warn } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { isLockLost, type LockCheck, withCommandLock } from "../command-lock.ts";
 import { withAdmin } from "./admin-client.ts";
-import { authorityOf } from "./certificate-options.ts";
-import { failIfSecretLost } from "./printed-secret.ts";
+import { clientCertificate } from "./client-certificate.ts";
+import { failIfSecretLost, refuseDiscardedSecret } from "./printed-secret.ts";
 import { setAside } from "./replaced-file.ts";
 import { createTokenFile, replaceTokenFile, type TokenFile, waitingFile } from "./token-file.ts";
 
@@ -56,7 +57,10 @@ export async function issueKey(
   const made = waiting ?? newToken(id, format);
   const token = formatToken(made);
   const { out, cert } = filesOf(run);
-  const pem = cert && (await (await authorityOf(run)).forClient(id, keyTagOf(verifierOf(made))));
+  // A user with a certificate or a password can do without the token.
+  if (out === undefined && cert === undefined && !run.args.has("password-file"))
+    refuseDiscardedSecret(run, `the new key of ${id}`, "save it with --out FILE");
+  const pem = cert && (await clientCertificate(run, cert, { id, keyTag: keyTagOf(verifierOf(made)) }));
   const write = isRepeatable ? replaceTokenFile : createTokenFile;
   // Unlike a token, a certificate can be reissued.
   if (isRepeatable && cert !== undefined) await waitingFile(cert).discard();
@@ -80,7 +84,12 @@ export async function issueKey(
   await certFile?.keep();
   await file?.keep();
   if (out === undefined) failIfSecretLost(run, `replace it with kvadm key rotate ${id}`);
-  return tokenResult({ id, format, token, out, cert, verb });
+  if (format === 1)
+    warn(
+      run,
+      `this key has format 1, so anyone with a backup can use it; once nodes and its clients run 0.3.0 or later: kvadm key rotate ${id} --format 2`,
+    );
+  return tokenResult({ id, token, out, cert, verb });
 }
 
 interface UncertainIssue extends Pick<Issue, "id" | "verb" | "isRepeatable"> {
@@ -109,14 +118,13 @@ function doubtful(error: KvdError, { id, verb, isRepeatable, file, certFile }: U
 
 interface Handed {
   readonly id: string;
-  readonly format: KeyFormat;
   readonly token: string;
   readonly out: string | undefined;
   readonly cert: string | undefined;
   readonly verb: string;
 }
 
-function tokenResult({ id, format, token, out, cert, verb }: Handed): Result {
+function tokenResult({ id, token, out, cert, verb }: Handed): Result {
   return {
     kind: "key",
     json: {
@@ -131,11 +139,6 @@ function tokenResult({ id, format, token, out, cert, verb }: Handed): Result {
         ? { note: `kvadm: ${id} ${verb}; this token is shown only once and is not stored\n` }
         : "",
       cert === undefined ? "" : { note: `kvadm: its certificate and private key are in ${cert}\n` },
-      format === 1
-        ? {
-            note: `kvadm: this key has format 1, so anyone with a backup can use it; once nodes and its clients run 0.3.0 or later: kvadm key rotate ${id} --format 2\n`,
-          }
-        : "",
     ],
     value: out === undefined ? `${token}\n` : `${out}\n`,
   };

@@ -10,6 +10,7 @@ import { certificatesIn } from "../../../system/io/certificates.ts";
 import { parseToken } from "../../../system/io/principal-token.ts";
 import { isRegularFile, readSavedText } from "../../../system/io/private-file.ts";
 import type { Run } from "../../shared/program/command.ts";
+import { warn } from "../../shared/program/output.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
 import { earlierPlanIn } from "../../shared/settings/new-node.ts";
 import { differs } from "../../shared/syntax/if-missing.ts";
@@ -53,15 +54,16 @@ export async function otherPrincipalsAt(
   ];
 }
 
-/** Renames each file to `FILE.replaced-N`. It warns even under `--quiet`, because that leaves a secret behind. */
-export async function setAside({ terminal }: Run, paths: readonly string[]): Promise<void> {
+/** Renames each file to `FILE.replaced-N`. It warns, because that leaves a secret behind. */
+export async function setAside(run: Run, paths: readonly string[]): Promise<void> {
   for (const path of paths) {
     let number = 1;
     while (existsSync(`${path}.replaced-${number}`)) number++;
     const copy = `${path}.replaced-${number}`;
     await local(copy, () => renameDurably(path, copy));
-    terminal.err(
-      `kvadm: warning: '${path}' held another secret, which is kept in '${copy}'; delete that copy if you do not need it\n`,
+    warn(
+      run,
+      `'${path}' held another secret, which is kept in '${copy}'; delete that copy if you do not need it`,
     );
   }
 }

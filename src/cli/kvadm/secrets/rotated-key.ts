@@ -40,10 +40,11 @@ async function rotate(run: Run, { id, graceMs, others }: Rotation, checkLock: Lo
   const { admitted, present } = await lookUp(run, id, keyFilesAt(out));
   // A rotation keeps the format, because the principal's clients may not support another.
   const format = namedKeyFormat(run) ?? present?.format ?? 2;
-  if (present?.passwordTag !== undefined)
-    print(run, {
-      note: `kvadm: the password of ${id} stays valid; change or remove it with kvadm key update\n`,
-    });
+  if (present?.passwordTag !== undefined && !run.args.flag("keep-password"))
+    throw usageError(
+      `${id} also has a password, which would stay valid: remove it with kvadm key update ${id} --remove-password, ` +
+        "or change it there with --password-file and add --keep-password here",
+    );
   if (waiting !== undefined) {
     const begun = keysOf(waiting).pair === undefined ? 1 : 2;
     if (begun !== format)

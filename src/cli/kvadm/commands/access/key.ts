@@ -2,16 +2,16 @@ import type { Client } from "../../../../client/client.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { KeyFormat } from "../../../../core/base/verifier.ts";
-import { furtherAccessText } from "../../../../core/kv/access/access-change.ts";
+import { furtherAccessText, type OwnRights } from "../../../../core/kv/access/access-change.ts";
 import { passwordTagOf } from "../../../../core/kv/access/certified.ts";
-import { effectiveGrants } from "../../../../core/kv/access/principal.ts";
+import { effectiveGrants, isWritingRole } from "../../../../core/kv/access/principal.ts";
 import { invalidIdReason, principalNotFound } from "../../../../core/kv/operations/principal.ts";
 import type { PrincipalItem } from "../../../../core/wire/reply-messages.ts";
 import { SystemRandom } from "../../../../system/io/system-random.ts";
 import { showDuration } from "../../../../system/text/duration.ts";
 import { jsonBytes, showKey } from "../../../../system/text/key-text.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { print, tableText } from "../../../shared/program/output.ts";
+import { tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { isEncrypted } from "../../../shared/session/cluster-access.ts";
 import { withClient } from "../../../shared/session/session.ts";
@@ -22,13 +22,7 @@ import { CA_OPTION } from "../../secrets/certificate-options.ts";
 import { ensureKey, rightsText } from "../../secrets/ensured-key.ts";
 import { issueKey, namedKeyFormat, withKeyLock } from "../../secrets/issued-key.ts";
 import { rotateKey } from "../../secrets/rotated-key.ts";
-import {
-  limitedRights,
-  namesRights,
-  RIGHTS_OPTIONS,
-  wantedPasswordHash,
-  wantedRights,
-} from "./rights-options.ts";
+import { namesRights, RIGHTS_OPTIONS, wantedPasswordHash, wantedRights } from "./rights-options.ts";
 
 const ID = { id: { type: "string", describe: "the principal's id" } } as const;
 const DATA_DIR = {
@@ -93,9 +87,10 @@ export const keyCommand: Command = {
         role: { ...RIGHTS_OPTIONS.role, describe: "the principal's role [unchanged]" },
         prefix: {
           ...RIGHTS_OPTIONS.prefix,
-          describe: "replace its prefixes; may be repeated; '' means all keys",
+          describe: "replace its prefixes; may be repeated",
         },
         "remove-password": { type: "boolean", describe: "remove its password" },
+        "keep-roles": { type: "boolean", describe: "let it keep the permissions of its etcd roles, too" },
       },
       examples: [
         ["$0 key update web --role read-write", "change the role, and keep the prefixes"],
@@ -111,6 +106,7 @@ export const keyCommand: Command = {
       positionals: ID,
       options: {
         ...DATA_DIR,
+        "keep-password": { type: "boolean", describe: "let its password for etcd clients stay valid" },
         grace: {
           type: "string",
           describe: "how long the old secret stays valid: 10m, 24h [none]",
@@ -156,8 +152,7 @@ async function create(run: Run): Promise<Result> {
   const id = run.args.optionalText("id") ?? randomId();
   const invalid = invalidIdReason(id);
   if (invalid !== undefined) throw new KvdError(invalid);
-  const unlimited = wantedRights(run);
-  const { role, prefix, grants } = limitedRights(run, unlimited);
+  const { role, prefix, grants } = wantedRights(run);
   const passwordHash = (await wantedPasswordHash(run)) ?? "";
   const format = namedKeyFormat(run) ?? (await withAdmin(run, newestFormat));
   const tell = (client: Client, verifier: Uint8Array) =>
@@ -168,11 +163,7 @@ async function create(run: Run): Promise<Result> {
   const issue = () => issueKey(run, { id, format, isRepeatable: false, verb: "created" }, tell);
   // An update of a revoked principal with this ID may still be running.
   if (!ifMissing) return run.args.has("id") ? withKeyLock(run, id, issue) : issue();
-  return ensureKey(
-    run,
-    { id, format, role, prefix, grants, unlimited, hasPassword: passwordHash !== "" },
-    tell,
-  );
+  return ensureKey(run, { id, format, role, prefix, grants, hasPassword: passwordHash !== "" }, tell);
 }
 
 async function update(run: Run): Promise<Result> {
@@ -183,23 +174,23 @@ async function update(run: Run): Promise<Result> {
   const passwordHash = isRemoval ? "" : await wantedPasswordHash(run);
   if (passwordHash === undefined && !namesRights(run))
     throw usageError(
-      "specify what to change: --role, --prefix, --read, --write, --password-file or --remove-password",
+      "specify what to change: --role, --prefix, --read, --write, --all, --password-file or --remove-password",
     );
   // The new permissions are derived from the current ones, so an overlapping update would be lost.
   const updated = await withKeyLock(run, id, async (checkLock, client) => {
     const present = await principalOf(client, id);
-    const rights = namesRights(run) ? limitedRights(run, wantedRights(run, present)) : undefined;
+    const rights = namesRights(run) ? wantedRights(run, present) : undefined;
+    if (rights !== undefined) refuseWiderRoles(run, present, rights);
     checkLock();
     // Update permissions last, because an admin may be dropping its own.
     if (passwordHash !== undefined) await client.changeAccess({ kind: "set-password", id, passwordHash });
     if (rights !== undefined) await client.changeAccess({ kind: "set-rights", id, ...rights });
     try {
       checkLock();
-    } catch {
+    } catch (cause) {
       // The update is applied. Starting again would only hide that a delayed write may have undone another.
-      run.terminal.err(
-        `kvadm: warning: this update outlasted its lock, and may have undone a concurrent update of ${id}: check kvadm key ls\n`,
-      );
+      const message = `outcome unknown: this update outlasted its lock, and may have undone a concurrent update of ${id}: check kvadm key ls`;
+      throw new ProgramError(message, { reason: "unknown", code: "timeout", cause });
     }
     return {
       ...present,
@@ -210,15 +201,19 @@ async function update(run: Run): Promise<Result> {
       ...(passwordHash !== undefined && { passwordTag: passwordTagOf(passwordHash) }),
     };
   });
-  if (namesRights(run) && updated.roles !== undefined)
-    print(run, {
-      note: `kvadm: ${id} keeps the permissions of its etcd roles (${updated.roles.join(", ")}); revoke them with etcdctl user revoke-role\n`,
-    });
   return {
     kind: "key",
     json: { ...jsonPrincipal(updated), changed: updated.changed },
     text: tableOf(run, [updated]),
   };
+}
+
+/** The permissions of etcd roles add to the principal's own. */
+function refuseWiderRoles({ args }: Run, { id, roles }: PrincipalItem, { role, prefix }: OwnRights): void {
+  if (roles === undefined || args.flag("keep-roles") || (isWritingRole(role) && prefix.length === 0)) return;
+  throw usageError(
+    `${id} would keep the permissions of its etcd roles (${roles.join(", ")}): revoke them with etcdctl user revoke-role, or add --keep-roles`,
+  );
 }
 
 async function principalOf(client: Client, id: string): Promise<PrincipalItem> {

@@ -13,7 +13,6 @@ import type { PrincipalItem } from "../../../../core/wire/reply-messages.ts";
 import { hashPassword, passwordProblem } from "../../../../system/io/passwords.ts";
 import { PrivateFileError, readPrivateFile } from "../../../../system/io/private-file.ts";
 import type { Run } from "../../../shared/program/command.ts";
-import { print } from "../../../shared/program/output.ts";
 import { keyBoundOf } from "../../../shared/syntax/key-options.ts";
 
 export const RIGHTS_OPTIONS = {
@@ -30,13 +29,14 @@ export const RIGHTS_OPTIONS = {
     array: true,
     describe: "allow writing, but not reading, keys with this prefix; may be repeated",
   },
+  all: { type: "boolean", describe: "apply the role to all keys, or allow an empty prefix" },
   "password-file": {
     type: "string",
     describe: "a file with the password for etcd clients; surrounding spaces are ignored",
   },
 } as const;
 
-const PREFIX_OPTIONS = ["prefix", "read", "write"];
+const PREFIX_OPTIONS = ["prefix", "read", "write", "all"];
 
 export function namesRights({ args }: Run): boolean {
   return ["role", ...PREFIX_OPTIONS].some((name) => args.has(name));
@@ -47,59 +47,69 @@ export function wantedRights(run: Run, present?: PrincipalItem): OwnRights {
   const named = run.args.optionalText("role") as Role | undefined;
   if (present && !PREFIX_OPTIONS.some((name) => run.args.has(name)))
     return withRole(present, named ?? present.role);
-  const [prefix, ...others] = prefixesOf(run, "prefix");
+  const typed = {
+    prefix: prefixesOf(run, "prefix"),
+    read: prefixesOf(run, "read"),
+    write: prefixesOf(run, "write"),
+  };
+  const isForRole =
+    run.args.flag("all") &&
+    Object.values(typed)
+      .flat()
+      .every(({ length }) => length > 0);
+  if (isForRole && typed.prefix.length > 0) throw usageError("specify either --all or --prefix");
+  const [prefix, ...others] = isForRole ? [EMPTY_BYTES] : typed.prefix;
   const further = (["read", "write"] as const).flatMap((access) =>
-    prefixesOf(run, access).map((one) => prefixGrant(access, one)),
+    typed[access].map((one) => prefixGrant(access, one)),
   );
   // With only --read or --write, the default role would allow all keys.
   const role =
     named ?? (prefix === undefined && further.length > 0 ? "none" : (present?.role ?? "read-write"));
   if (prefix !== undefined && !takesPrefix(role))
-    throw usageError(`the role ${role} does not accept --prefix: use --role read-write or --role read-only`);
+    throw usageError(
+      `the role ${role} does not accept --prefix or --all: use --role read-write or --role read-only`,
+    );
   const grants = [...others.map((one) => prefixGrant(accessOfRole(role), one)), ...further];
-  return { role, prefix: prefix ?? EMPTY_BYTES, grants };
-}
-
-/** Without `--prefix`, a `--read` or `--write` that would add nothing to the role is meant to limit it. */
-export function limitedRights(run: Run, rights: OwnRights): OwnRights {
-  const { role, grants } = rights;
-  const isNamed = run.args.has("read") || run.args.has("write");
-  const implied = isNamed && grants.find((grant) => isImplied(rights, grant));
-  if (!implied) return rights;
-  if (run.args.has("prefix") || role === "admin" || role === "backup") {
-    print(run, {
-      note: `kvadm: warning: the role ${role} applies to all keys here, so --read and --write do not limit this user\n`,
-    });
-    return rights;
-  }
-  print(run, {
-    note: `kvadm: warning: --read and --write replace the permissions of the role ${role}; to apply the role, name its keys with --prefix (--prefix '' means all keys)\n`,
-  });
-  return role === "read-only"
-    ? { role, prefix: implied.start, grants: grants.filter((grant) => grant !== implied) }
-    : { ...rights, role: "none" };
+  const rights = { role, prefix: prefix ?? EMPTY_BYTES, grants };
+  const implied = further.find((grant) => isImplied(rights, grant));
+  if (implied === undefined) return rights;
+  if (role === "read-only" && prefix === undefined)
+    return { role, prefix: implied.start, grants: grants.filter((grant) => grant !== implied) };
+  throw usageError(
+    `the role ${role} would apply to all keys, so --${implied.access} would not limit this user: ` +
+      (takesPrefix(role) ? "name the role's keys with --prefix, or omit --role" : "omit --role"),
+  );
 }
 
 /** The new role applies to the same prefixes as the old one. */
-function withRole({ role: old, prefix, grants = [] }: PrincipalItem, role: Role): OwnRights {
+function withRole({ id, role: old, prefix, grants = [] }: PrincipalItem, role: Role): OwnRights {
   if (!takesPrefix(role)) return { role, prefix: EMPTY_BYTES, grants: [] };
   if (old === "none" && role !== "admin")
-    throw usageError(`specify the keys for the role ${role} with --prefix; --prefix '' means all keys`);
-  const [from, access] = [accessOfRole(old), accessOfRole(role)];
-  return {
-    role,
-    prefix,
-    grants: grants.map((grant) => (grant.access === from ? { ...grant, access } : grant)),
-  };
+    throw usageError(`specify the keys for the role ${role} with --prefix, or all keys with --all`);
+  if (role === "read-only") {
+    const readable = grants.filter(({ access }) => access !== "write");
+    return { role, prefix, grants: readable.map((grant) => ({ ...grant, access: "read" })) };
+  }
+  // The further prefixes of a read-only role are stored like those of --read.
+  if (old === "read-only" && prefix.length > 0 && grants.some(({ access }) => access === "read"))
+    throw usageError(
+      `${id} reads several prefixes: name those that it may write with --prefix, and the others with --read`,
+    );
+  return { role, prefix, grants };
 }
 
-function prefixesOf(run: Run, option: string): readonly Uint8Array[] {
-  const texts = run.args.texts(option);
+function prefixesOf({ args }: Run, option: string): readonly Uint8Array[] {
+  const texts = args.texts(option);
+  // An unset shell variable gives no value, or an empty one.
+  if ((args.has(option) && texts.length === 0) || (texts.includes("") && !args.flag("all")))
+    throw usageError(`--${option} is empty, which would mean all keys: specify a prefix, or add --all`);
+  const literal = (character: string, code: string) =>
+    `if the keys contain that ${character}, write it as \\x${code} with -k escaped`;
+  if (texts.some((text) => text.includes("*")))
+    throw usageError(`--${option} takes a prefix, not a pattern: omit the *; ${literal("*", "2a")}`);
   if (texts.some((text) => text.includes(",")))
-    print(run, {
-      note: `kvadm: --${option} is treated as one prefix, including the comma; repeat the option for multiple prefixes\n`,
-    });
-  return texts.map((text) => keyBoundOf(run.args, text));
+    throw usageError(`--${option} takes one prefix: repeat the option for each; ${literal("comma", "2c")}`);
+  return texts.map((text) => keyBoundOf(args, text));
 }
 
 /** Undefined without `--password-file`. The password itself never leaves this process. */

@@ -15,7 +15,7 @@ import { formatToken, type Token } from "../../../../system/io/principal-token.t
 import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../../system/io/system-random.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { print } from "../../../shared/program/output.ts";
+import { warn } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { accessOf } from "../../../shared/session/cluster-access.ts";
 import { endpointsOf } from "../../../shared/session/session.ts";
@@ -33,7 +33,7 @@ import {
 import { runningEndpoint } from "../../members/running-endpoint.ts";
 import { ADMIN_KEY_OPTION } from "../../recovery/restored-access.ts";
 import { authorityOf, certifiedHost, furtherHostsOf } from "../../secrets/certificate-options.ts";
-import { failIfSecretLost } from "../../secrets/printed-secret.ts";
+import { failIfSecretLost, refuseDiscardedSecret } from "../../secrets/printed-secret.ts";
 import { restoreNode } from "../backup/snapshot.ts";
 
 const SECRET = "kvd-admin";
@@ -66,8 +66,7 @@ async function bootstrap(run: Run): Promise<Result> {
   const member = await ownMemberOf(run, true);
   const { directory } = await locationOf(run);
   const kept = await keptAdminOf(run);
-  if (kept === undefined && run.args.flag("quiet"))
-    throw usageError("--quiet would discard the only copy of the new admin key: omit it");
+  if (kept === undefined) refuseDiscardedSecret(run, "the new admin key", "save the output");
   await refuseSecondCluster(run, member, kept);
   const authority = kept === undefined ? await Authority.create() : await authorityOf(run);
   const { firstAdmin, plan } = planOf(member, kept);
@@ -81,7 +80,7 @@ async function bootstrap(run: Run): Promise<Result> {
   const secret = kept === undefined ? secretOf(run, firstAdmin, authority) : null;
   if (secret) failIfSecretLost(run, "delete the pod's volume and repeat");
   const isLockedOut = created.json["admin_key"] === "withheld";
-  if (isLockedOut) print(run, { note: staleSecretWarning(secretNameOf(run)) });
+  if (isLockedOut) warn(run, staleSecretWarning(secretNameOf(run)));
   const next = secret
     ? `next, create the Secret ${secret.metadata.name} from this output, and keep a safe copy; the other nodes need it to join`
     : `the other nodes join once ${isLockedOut ? "the Secret is updated" : "this one has started"}`;
@@ -141,8 +140,8 @@ async function createEmpty(node: NewNode): Promise<{ readonly json: Json; readon
 
 function staleSecretWarning(name: string): string {
   return (
-    `kvadm: warning: the other pods cannot join with the key in the Secret ${name}. Replace it with a valid admin key from FILE:\n` +
-    `  kubectl patch secret ${name} -p '{"stringData":{"${ADMIN_KEY_FILE}":"'"$(cat FILE)"'"}}'\n`
+    `the other pods cannot join with the key in the Secret ${name}. Replace it with a valid admin key from FILE:\n` +
+    `  kubectl patch secret ${name} -p '{"stringData":{"${ADMIN_KEY_FILE}":"'"$(cat FILE)"'"}}'`
   );
 }
 
