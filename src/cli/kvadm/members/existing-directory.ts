@@ -11,7 +11,7 @@ import { readNodeKeys } from "../../../node/settings/directory-security.ts";
 import { secretsPath } from "../../../node/storage/directory/text-files.ts";
 import type { Identity } from "../../../node/storage/storage.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { print } from "../../shared/program/output.ts";
+import { warn } from "../../shared/program/output.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { hasKey } from "./addition.ts";
 import type { JoinDirectory } from "./join-directory.ts";
@@ -57,8 +57,11 @@ export async function compareWithCluster(
   if (reason !== undefined) return directory.retire(reason);
   const known = formatEndpoint(memberOf(view.membership, identity.node)?.address ?? step.address);
   const named = formatEndpoint(step.address);
-  const note = `kvadm: warning: ${step.name} is a member at ${known}: if it has moved, run kvadm member update ${step.name} ${named}\n`;
-  if (known !== named) print(run, { note });
+  if (known !== named)
+    warn(
+      run,
+      `${step.name} is a member at ${known}: if it has moved, run kvadm member update ${step.name} ${named}`,
+    );
 }
 
 function whyObsolete(

@@ -14,7 +14,7 @@ import { isRetired, RETIRED_LINE, RETIRED_MARK } from "../../../node/settings/re
 import { isRegularFile, readSavedText } from "../../../system/io/private-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { print } from "../../shared/program/output.ts";
+import { print, warn } from "../../shared/program/output.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
 
 const CLUSTER_FILE = "cluster.yaml";
@@ -37,7 +37,7 @@ export async function retireInitialMemberFiles(
   for (const path of new Set(
     directories.flatMap((directory) => names.map((name) => resolve(directory, name))),
   ))
-    if (bootstraps(path, view)) print(run, { note: `kvadm: ${retire(path)}\n` });
+    if (bootstraps(path, view)) retire(run, path);
   // Only encrypted clusters are bootstrapped from node files.
   const initialMembers = view.membership.members.filter(
     ({ id }) => memberOf(view.genesis, id)?.key !== undefined,
@@ -47,9 +47,10 @@ export async function retireInitialMemberFiles(
   );
   for (const { name, measures } of statuses.flat())
     if (hasMetric(measures, "init_file_founders"))
-      print(run, {
-        note: `kvadm: ${name} starts with --init from a file that can bootstrap a second cluster if its volume is lost: ${replacementFor(name, out)}\n`,
-      });
+      warn(
+        run,
+        `${name} starts with --init from a file that can bootstrap a second cluster if its volume is lost: ${replacementFor(name, out)}`,
+      );
 }
 
 /** Whether the file bootstrapped this cluster, and is not retired yet. */
@@ -69,7 +70,7 @@ function bootstraps(path: string, { genesis, clusterId }: MembersView): boolean 
 }
 
 /** Appending preserves the file's owner, and is visible in a container that bind-mounts the file. */
-function retire(path: string): string {
+function retire(run: Run, path: string): void {
   let file: number | undefined;
   try {
     file = openSync(
@@ -78,9 +79,14 @@ function retire(path: string): string {
     );
     appendFileSync(file, `\n${RETIRED_LINE}`);
     fsyncSync(file);
-    return `retired ${path}, so that it cannot bootstrap a second cluster; replace or delete any copies`;
+    print(run, {
+      note: `kvadm: retired ${path}, so that it cannot bootstrap a second cluster; replace or delete any copies\n`,
+    });
   } catch (error) {
-    return `${path} can bootstrap a second cluster, and is not writable (${(error as NodeJS.ErrnoException).code}): add the line '${RETIRED_MARK}' to it`;
+    warn(
+      run,
+      `${path} can bootstrap a second cluster, and is not writable (${(error as NodeJS.ErrnoException).code}): add the line '${RETIRED_MARK}' to it`,
+    );
   } finally {
     if (file !== undefined) closeSync(file);
   }

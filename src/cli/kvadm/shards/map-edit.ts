@@ -17,7 +17,7 @@ import {
 } from "../../../tools/shards/map-guards.ts";
 import type { Layout, Repair } from "../../../tools/shards/repairs.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { print, printForPeople } from "../../shared/program/output.ts";
+import { printForPeople, warn } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../shared/session/session.ts";
 import { demandYes } from "../../shared/terminal/confirmation.ts";
@@ -119,8 +119,7 @@ function warnOfLearners(run: Run, { before, changes }: Edit, members: readonly P
   const voters = votersOf(members).map(({ name }) => name);
   const placed = changes.flatMap((change) => (change.kind === "add-group" ? change.members : []));
   for (const name of new Set(placed.map((node) => nodeName(before, node))))
-    if (!voters.includes(name))
-      print(run, { note: `kvadm: warning: ${name} is a learner, but it votes in its shard groups\n` });
+    if (!voters.includes(name)) warn(run, `${name} is a learner, but it votes in its shard groups`);
 }
 
 function planText({ before, map, repair }: Edit, isProposal: boolean): string {

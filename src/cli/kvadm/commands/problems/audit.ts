@@ -6,7 +6,7 @@ import { AUDIT_KINDS } from "../../../../core/kv/audit/entry.ts";
 import { auditEntryJson, auditJson } from "../../../../gateway/http-api/v1/report-routes.ts";
 import { printable } from "../../../../system/text/key-text.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { print, tableText } from "../../../shared/program/output.ts";
+import { tableText, warn } from "../../../shared/program/output.ts";
 import type { Result, Text } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
@@ -54,9 +54,7 @@ async function audit(run: Run): Promise<Result> {
       (since ?? until) && (await client.operator.audit({ since, until, what: "setting", who: "" }));
     const uncertainty = settings?.entries.find(clockEventIn);
     if (uncertainty !== undefined)
-      print(run, {
-        note: `kvadm: some entries may fall outside this time range, because ${uncertainty.detail}\n`,
-      });
+      warn(run, `some entries may fall outside this time range, because ${uncertainty.detail}`);
     return newest(client, filter, limit);
   });
   return {

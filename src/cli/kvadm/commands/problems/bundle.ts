@@ -6,6 +6,7 @@ import { type TarFile, tarOf } from "../../../../tools/diagnosis/tar.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { ExitCode } from "../../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
+import { warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 
@@ -66,7 +67,7 @@ async function bundle(run: Run): Promise<Result | ExitCode> {
       withClient: (use) => withClient(run, use),
     });
     const archive = new Uint8Array(gzipSync(tarOf(filesOf(root, gathered, now), now.getTime())));
-    for (const line of gathered.missing) run.terminal.err(`kvadm: not included: ${line}\n`);
+    for (const line of gathered.missing) warn(run, `not included: ${line}`);
     if (sink === undefined) {
       run.terminal.out(archive);
       await run.terminal.flushed();

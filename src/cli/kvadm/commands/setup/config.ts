@@ -14,7 +14,7 @@ import type { NodeStatus } from "../../../../core/wire/status-messages.ts";
 import { showDuration } from "../../../../system/text/duration.ts";
 import { leaderOf, noLeaderError, pollMembers } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { print, tableText } from "../../../shared/program/output.ts";
+import { tableText, warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 
@@ -59,9 +59,7 @@ async function show(run: Run): Promise<Result> {
   const policy = status.leading?.policy;
   for (const name of policy?.preferred ?? [])
     if (!status.voters.includes(name))
-      print(run, {
-        note: `kvadm: the preferred leader ${name} is not a voting member, so it cannot become leader\n`,
-      });
+      warn(run, `the preferred leader ${name} is not a voting member, so it cannot become leader`);
   return settingsResult(run, settingsOf(status));
 }
 

@@ -18,7 +18,7 @@ import {
 import { takeoverObstacle } from "../../../../tools/monitor/takeover.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
-import { print, printResult } from "../../../shared/program/output.ts";
+import { print, printResult, warn } from "../../../shared/program/output.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { askNamedGroup, GROUP_OPTION, groupOption } from "../../shards/group-option.ts";
 
@@ -111,9 +111,7 @@ async function warnOfUncertainty(run: Run, client: Client, to: string): Promise<
   const { operator, members } = await awaitSides(run, client, to, hasLeader);
   const leader = leaderOf(members);
   const doubt = leader && (await concernOf(run, operator, { members, leader, to }));
-  if (doubt !== undefined && !run.args.flag("quiet")) {
-    run.terminal.err(`kvadm: ${doubt}; asking it to take over anyway\n`);
-  }
+  if (doubt !== undefined) warn(run, `${doubt}; asking it to take over anyway`);
 }
 
 /** Returns the reason a leadership transfer may fail, if any. Throws if it is certain to fail. */
@@ -158,9 +156,7 @@ async function force(run: Run, client: Client, to: string): Promise<string | und
   }
   if (!run.args.flag("dry-run")) {
     if (!hasMajority(members))
-      print(run, {
-        note: `kvadm: ${outage}; ${candidate.name} can win only if a majority returns within --timeout\n`,
-      });
+      warn(run, `${outage}; ${candidate.name} can win only if a majority returns within --timeout`);
     return operator.stand(candidate.address);
   }
   printResult(run, {

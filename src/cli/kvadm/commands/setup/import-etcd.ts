@@ -3,6 +3,7 @@ import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { runJob } from "../../../shared/program/job.ts";
+import { warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 
@@ -51,6 +52,10 @@ async function importEtcd(given: Run): Promise<Result> {
       return importAll({ source, client, job }, isDryRun).finally(() => source.close());
     });
   });
+  warn(
+    run,
+    `not copied: ${imported.leftBehind.join("; ")}\nto keep these, use kvadm snapshot restore with a snapshot of etcd`,
+  );
   return resultOf(imported);
 }
 
@@ -64,10 +69,7 @@ function resultOf({ etcdRevision, keys, bytes, leases, leftBehind, copy }: Impor
     leases,
     left_behind: leftBehind,
   };
-  const lacking = {
-    note: `kvadm: not copied: ${leftBehind.join("; ")}\nkvadm: to keep these, use kvadm snapshot restore with a snapshot of etcd\n`,
-  };
-  if (copy === undefined) return { kind: "import_etcd", json, text: [`would copy ${content}\n`, lacking] };
+  if (copy === undefined) return { kind: "import_etcd", json, text: `would copy ${content}\n` };
   const { revision, expired, hasEtcdChanged } = copy;
   const note =
     "kvadm: etcd changed during the copy, and kvd lacks those changes; stop etcd's clients, and repeat the command\n";
@@ -77,7 +79,6 @@ function resultOf({ etcdRevision, keys, bytes, leases, leftBehind, copy }: Impor
     text: [
       `copied and verified ${content}${expired === 0 ? "" : `; ${expired} of the keys have expired since`}\n`,
       hasEtcdChanged ? { note } : `kvd continues from revision ${revision}\n`,
-      lacking,
     ],
     status: hasEtcdChanged ? EXIT_CODES.negative : EXIT_CODES.done,
   };

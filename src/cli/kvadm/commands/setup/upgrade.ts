@@ -23,7 +23,7 @@ import {
   upgradeOf,
 } from "../../../../tools/monitor/upgrade.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { print } from "../../../shared/program/output.ts";
+import { warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { demandYes } from "../../../shared/terminal/confirmation.ts";
@@ -158,9 +158,7 @@ async function finish(run: Run, client: Client): Promise<Result> {
   }
   await client.operator.finishUpgrade().catch(explainDoubt);
   for (const { name } of await unconfirmed(client, members))
-    print(run, {
-      note: `kvadm: ${name} has not confirmed the upgrade yet; it must keep running ${RELEASE} or later\n`,
-    });
+    warn(run, `${name} has not confirmed the upgrade yet; it must keep running ${RELEASE} or later`);
   return result(true, `the upgrade to ${RELEASE} is finished, and enables:\n${listed(enables)}`);
 }
 

@@ -7,7 +7,7 @@ import { checkStop } from "../../../../tools/monitor/health-poll.ts";
 import { alarmsOf, isRunning, memberNamed } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
-import { print } from "../../../shared/program/output.ts";
+import { warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { conflictWith, readReservation, reserve, type StopRequest } from "../../members/stop-reservation.ts";
@@ -63,14 +63,14 @@ async function okToStop(run: Run): Promise<Result> {
   let isWarned = false;
   while (!answer.isOk && performance.now() < endMs) {
     if (answer.lacksVoters && !isWarned) {
-      print(run, { note: `kvadm: warning: ${answer.text}; ${FUTILE_WAIT}\n` });
+      warn(run, `${answer.text}; ${FUTILE_WAIT}`);
       isWarned = true;
     }
     await pause(RETRY_MS);
     answer = await ask();
   }
   const { isOk, text, warnings = [], areWritesRefused = false } = answer;
-  for (const warning of warnings) print(run, { note: `kvadm: warning: ${warning}\n` });
+  for (const warning of warnings) warn(run, warning);
   const word = isOk ? "yes" : "no";
   return {
     kind: "ok_to_stop",

@@ -34,7 +34,7 @@ import {
 } from "../../../../tools/monitor/upgrade.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
-import { formatOf, print, printResult } from "../../../shared/program/output.ts";
+import { formatOf, printResult, warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { wrapped } from "../../../shared/terminal/physical-lines.ts";
@@ -72,8 +72,7 @@ export const statusCommand: Command = {
 };
 
 async function status(run: Run): Promise<ExitCode> {
-  for (const { evidence, remedy } of await unusedNodeFiles(run))
-    print(run, { note: `warning: ${evidence}: ${remedy}\n` });
+  for (const { evidence, remedy } of await unusedNodeFiles(run)) warn(run, `${evidence}: ${remedy}`);
   return withClient(run, async (client) => {
     if (!run.args.flag("watch")) {
       const seen = await look(run, client);

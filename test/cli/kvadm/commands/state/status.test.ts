@@ -12,7 +12,7 @@ t.test("status is shown for an unavailable cluster, with a failing exit code", a
   t.match(await kvadm("status", "-q"), { status: 0, stdout: "" });
   t.match(await kvadm("ok-to-stop", "n9"), { status: 2, stderr: /no member is named/ });
   t.match(await kvadm("cert", "renew", "--if-expiring", "90d"), { status: 0, stdout: /renewed: none/ });
-  const futile = /^kvadm: warning: [^\n]*waiting helps only if voters are added[^\n]*\n$/;
+  const futile = /^warning: [^\n]*waiting helps only if voters are added[^\n]*\n$/;
   t.match(await kvadm("ok-to-stop", "n1", "--wait", "2s"), { status: 1, stdout: /^no/, stderr: futile });
   t.match(await kvadm("ok-to-stop", "n1"), { status: 1, stderr: /^$/ });
   await cluster.kill("n2");
