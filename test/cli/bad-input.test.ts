@@ -99,6 +99,8 @@ const OF_KVADM: readonly Row[] = [
   [["failover", ...NOBODY], 3, /./],
   [["cluster", "new"], 2, /./],
   [["cluster", "new", "n1"], 2, /./],
+  [["cluster", "new", "n1=0.0.0.0", "--out", "/no/such/d"], 2, /other machines cannot reach n1/],
+  [["cluster", "new", "n1=127.0.0.1", "n2=192.0.2.2", "-f", "/no/such/c.yaml"], 2, /cannot reach n1/],
   [["cluster", "new", "n1=127.0.0.1:7400", "n1=127.0.0.1:7401", "-f", "/no/such/c.yaml"], 2, /n1/],
   [["cluster", "new", "n1=127.0.0.1:7400", "n2=127.0.0.1:7400", "-f", "/no/such/c.yaml"], 2, /7400/],
   [["cluster", "new", "n1=127.0.0.1:7400", "-f", "/no/such/c.yaml"], 9, /\/no\/such/],

@@ -227,17 +227,27 @@ t.test("a directory that has never started is checked against its name, address 
   t.equal((await memberOf("n5"))?.id, id);
 });
 
-t.test("a certificate from another tool is used, with a warning if it has expired", async (t) => {
+t.test("a certificate from another tool is used, unless it has expired", async (t) => {
   const joinsWith = async (name: string, days: number) => {
     const [file, data] = [join(dir, `${name}.pem`), join(dir, name)];
     const { pem, chain } = issue("server", "n5", undefined, days);
     writeFileSync(file, pem, { mode: 0o600 });
-    const { stderr } = await joins("n5", "--own-settings", "--cert", file, "--key", file, "--data-dir", data);
-    t.ok(readFileSync(join(data, "tls.pem"), "utf8").includes(chain));
+    const { status, stderr } = await joins(
+      "n5",
+      "--own-settings",
+      "--cert",
+      file,
+      "--key",
+      file,
+      "--data-dir",
+      data,
+    );
+    t.equal(status, days > 0 ? 0 : 2);
+    if (status === 0) t.ok(readFileSync(join(data, "tls.pem"), "utf8").includes(chain));
     return stderr;
   };
   t.notMatch(await joinsWith("valid", 9), /certificate/);
-  t.match(await joinsWith("expired", -1), /its certificate expired on \d{4}-/);
+  t.match(await joinsWith("expired", -1), /the certificate expired on \d{4}-/);
 });
 
 t.test(

@@ -122,7 +122,6 @@ t.test("each other verb of a set-up changes something only the first time", SLOW
     "cert issue admin --out @/web.pem",
     "cert issue web --out @/web.pem --ca @",
     "shard create users/ --groups 2",
-    "cluster secure --address 127.0.0.9",
   ])
     t.match(await kvadm(`${line} --if-missing`), DIFFERS, line);
   t.match(await kvadm("cert renew --ca @ --if-missing"), { status: 8 });
@@ -194,12 +193,12 @@ t.test("secrets can pass through one file, and each replaced one is kept", SLOW,
   t.match(await kvadm("member remove n9"), CHANGED);
 });
 
-t.test("init --cluster --if-missing leaves another node's directory, with a warning", async (t) => {
+t.test("init --cluster --if-missing refuses another node's directory", async (t) => {
   const init = (name: string) =>
     run(KVD, `init --cluster @/plain.yaml --node ${name} --data-dir @/first --if-missing`);
   t.match(await init("a"), CHANGED);
-  t.match(await init("b"), { ...SAME, output: /warning: .* holds a node other than b/ });
-  t.match(await init("a"), { ...SAME, output: /^(?!.*warning)/s });
+  t.match(await init("b"), { status: 8, output: /holds a node other than b/ });
+  t.match(await init("a"), SAME);
 });
 
 t.test("an admin's rotation of its own key can be repeated after each step", SLOW, async (t) => {

@@ -1,11 +1,18 @@
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
+import { isIPv4 } from "node:net";
 import { join } from "node:path";
 import t from "tap";
+import { ownAddresses } from "../../src/cli/shared/session/local-node.ts";
 import { openClient } from "../../src/client/open.ts";
+import { certificatesIn } from "../../src/system/io/certificates.ts";
 import { DevCluster } from "../../src/tools/dev/cluster.ts";
+import { freePorts } from "../../src/tools/dev/ports.ts";
 import { startCluster } from "../framework/clusters/test-cluster.ts";
+import { startChild } from "../framework/processes/processes.ts";
 import { runProgram } from "../framework/processes/programs.ts";
+import { REPOSITORY } from "../framework/repository.ts";
 import { tempDirectory } from "../framework/scope.ts";
+import { until } from "../framework/until.ts";
 
 t.test(
   "a plain cluster gets keys, and keeps its data when it restarts encrypted",
@@ -43,5 +50,67 @@ t.test(
     client.close();
     t.match(await again(), { status: 0, stdout: /"changed":false/ });
     t.match(await runProgram("kvcli", [...where, "--timeout", "20s", "get", "colour"]), { status: 5 });
+  },
+);
+
+t.test(
+  "a single node from the packaged settings authenticates, and opens to the network",
+  { timeout: 300_000 },
+  async (t) => {
+    const dir = tempDirectory(t);
+    const [port, httpPort, etcdPort] = await freePorts(3);
+    const settings = join(dir, "kvd.yaml");
+    const packaged = readFileSync(join(REPOSITORY, "conf/kvd.yaml"), "utf8");
+    writeFileSync(settings, packaged.replace(/^data_dir:.*/m, `data_dir: ${dir}/data`));
+    const environment = { KVD_CONFIG: settings, XDG_CONFIG_HOME: dir, KVD_TIMEOUT: "60s" };
+    const asRoot = (program: "kvcli" | "kvadm", line: string) =>
+      runProgram(program, line.replaceAll("@", dir).split(" "), { environment, timeoutMs: 90_000 });
+    await runProgram("kvd", ["init", "--single", "--listen", `127.0.0.1:${port}`, "--config", settings]);
+    const ports = ["--http-listen", `127.0.0.1:${httpPort}`, "--etcd-listen", `127.0.0.1:${etcdPort}`];
+    const node = startChild(
+      [process.execPath, join(REPOSITORY, "bin/kvd"), "start", "--config", settings, ...ports],
+      {},
+    );
+    t.teardown(() => void node.kill("SIGKILL"));
+    const statusOf = (url: string, init?: RequestInit) =>
+      fetch(url, init).then(
+        ({ status }) => status,
+        () => 0,
+      );
+    await until("it is ready", async () => (await statusOf(`http://127.0.0.1:${httpPort}/readyz`)) === 200);
+
+    t.match(await asRoot("kvcli", "put a 1"), { status: 0 });
+    t.match(await asRoot("kvcli", `get a -E 127.0.0.1:${port}`), { status: 5, stderr: /kvadm key create/ });
+    t.equal(await statusOf(`http://127.0.0.1:${httpPort}/v1/kv/a`), 401);
+    const members = (headers = {}) =>
+      statusOf(`http://127.0.0.1:${etcdPort}/v3/cluster/member/list`, {
+        method: "POST",
+        body: "{}",
+        headers,
+      });
+    t.equal(await members(), 400);
+    t.equal(await members({ authorization: (await asRoot("kvadm", "key create")).stdout.trim() }), 200);
+    t.notMatch((await asRoot("kvadm", "doctor")).stdout, /open to every account/);
+
+    const host = ownAddresses().find((one) => isIPv4(one) && !one.startsWith("127."));
+    await t.test("cluster secure", { skip: host === undefined && "needs a network address" }, async (t) => {
+      const secure = (options: string) =>
+        asRoot("kvadm", `cluster secure --address ${host}:${port} ${options}`);
+      await runProgram("kvadm", ["cluster", "new", "n1=127.0.0.1", "--out", join(dir, "other")]);
+      t.match(await secure("--out @/other"), { status: 8, stderr: /keys of another cluster/ });
+      await asRoot("kvadm", "cert new-authority --ca @/admin");
+      await asRoot("kvadm", "cert renew --ca @/admin");
+      t.match(await secure("--out @/fresh"), { status: 8, stderr: /already has a certificate/ });
+      t.match(await secure("--out @/admin"), { status: 0, stdout: /after its next restart/ });
+      t.match(await secure("--out @/admin --if-missing -o json"), { status: 0, stdout: /"changed":false/ });
+      t.match(await asRoot("kvadm", "cluster secure --address 127.0.0.9 --if-missing"), { status: 8 });
+      const asAdmin = `key ls -E 127.0.0.1:${port} --key-file @/admin/admin.key`;
+      t.match(await asRoot("kvadm", asAdmin), { status: 0 });
+      t.ok(certificatesIn(readFileSync(join(dir, "data/tls.pem"), "utf8"))[0]?.checkIP(`${host}`));
+      t.match(await asRoot("kvadm", `member add n2 ${host}:1 --dry-run`), {
+        status: 2,
+        stderr: /first run systemctl restart/,
+      });
+    });
   },
 );

@@ -66,7 +66,10 @@ export const initCommand: Command = {
       "initialize a node in an unencrypted cluster on one host",
     ],
     ["$0 init --single --data-dir /tmp/kvd", "a single-node cluster"],
-    ["$0 init --single --config /etc/kvd/kvd.yaml", "use the directory from the configuration"],
+    [
+      "$0 init --single --config /etc/kvd/kvd.yaml",
+      "an encrypted node, as the package's first start creates it",
+    ],
   ],
   run: init,
 };
@@ -87,19 +90,13 @@ async function init(run: Run): Promise<Result> {
   return inNodeDirectory(node.directory, (directory) => ensure(run, { ...node, directory }));
 }
 
-async function ensure({ args, terminal }: Run, node: NewNode): Promise<Result> {
+async function ensure({ args }: Run, node: NewNode): Promise<Result> {
   try {
     return await make(node);
   } catch (error) {
     const isThere = error instanceof DataDirectoryError && error.code === "not_empty";
     if (!isThere || !args.flag("if-missing")) throw error;
-    if (args.flag("single")) return unchanged(node);
-    if (!args.has("cluster")) return update(node);
-    // A start script may outlive its cluster file: a restored or replaced node has another identity.
-    await ownLog(node).catch(({ message }: Error) =>
-      terminal.err(`kvd: warning: ${withRealPaths(message)}\n`),
-    );
-    return unchanged(node);
+    return args.flag("single") ? unchanged(node) : update(node);
   }
 }
 

@@ -51,13 +51,17 @@ export async function followDocs(site: Site): Promise<void> {
   await site.expectSound(["n1"]);
   assert.match(await site.run("n1", "kvadm status -o json"), /"engine":"mended"/);
   await assert.rejects(site.run("n1", "kvadm member add n2 10.0.0.2"), /kvadm cluster secure --address/);
-  await encryptByMistake(site);
+  await assert.rejects(site.run("n1", "runuser -u nobody -- kvcli get greeting"), /kvadm key create/);
+  await useConsoleToken(site);
+  await secureByMistake(site);
 
   const growth = documented(TUTORIAL, "Grow to three nodes");
-  await type(growth.slice(0, 1));
+  const [secure = "", restart = ""] = (growth[0] ?? "").split(/^(?=n\d# )/m);
+  await type([secure]);
+  await assert.rejects(site.run("n1", "kvadm member add n3 10.0.0.3"), /first run systemctl restart kvd/);
+  await type([restart]);
   await site.expectSound(["n1"]);
   await site.run("n1", "! ls -d /var/backups/kvd/before-*");
-  await assert.rejects(site.run("n1", "runuser -u nobody -- kvcli get greeting"), /only encrypted/);
   await type(growth.slice(1));
   await site.expectSound(NAMES);
 
@@ -69,14 +73,19 @@ export async function followDocs(site: Site): Promise<void> {
   assert.equal(missing.length, 0, `documented output did not appear:\n${missing.join("\n")}`);
 }
 
-/** The user omits the address, then names a wrong one, forgets the restart, and starts over. */
-async function encryptByMistake(site: Site): Promise<void> {
+async function useConsoleToken(site: Site): Promise<void> {
+  const get = (header: string) => `exec 3<> /dev/tcp/127.0.0.1/7480
+printf "GET /kv/get?key=greeting HTTP/1.1\\r\\nHost: localhost\\r\\n${header}Connection: close\\r\\n\\r\\n" >&3; cat <&3`;
+  assert.match(await site.run("n1", get("")), /^HTTP\S+ 401 .*kvadm key create/s);
+  assert.match(await site.run("n1", get("Authorization: Bearer $(kvadm key create)\\r\\n")), /hello/);
+}
+
+/** The user omits the address, and then names a wrong one. */
+async function secureByMistake(site: Site): Promise<void> {
   const secure = (options: string) => site.run("n1", `kvadm cluster secure ${options}`);
   await assert.rejects(secure(""), /--address is missing/);
-  await secure("--address 10.0.0.2");
-  await assert.rejects(site.run("n1", "kvadm member add n3 10.0.0.3"), /first run systemctl restart kvd/);
-  await assert.rejects(secure("--address 10.0.0.1"), /delete that file and \/etc\/kvd\/admin/);
-  await site.run("n1", "rm -r /etc/kvd/n1.node /etc/kvd/admin");
+  await assert.rejects(secure("--address 10.0.0.2"), /does not have the address/);
+  await site.run("n1", "test ! -e /etc/kvd/admin");
 }
 
 async function reboot(site: Site): Promise<void> {

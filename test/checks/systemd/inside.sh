@@ -76,7 +76,8 @@ check "it is ready by its own word" has_property kvd Type notify
 check "it leads, and says so to systemd" until_true 30 has_property kvd StatusText "n1 leads, in step"
 check "a key is written" kvcli put greeting hello
 check "and read" equal "$(kvcli get -o raw greeting)" hello
-check "HTTP answers" bash -c 'exec 3<> /dev/tcp/127.0.0.1/7480; printf "GET /kv/get?key=greeting HTTP/1.1\r\nHost: 127.0.0.1:7480\r\nConnection: close\r\n\r\n" >&3; grep -q hello <&3'
+check "another account is refused" not runuser -u nobody -- kvcli get greeting
+check "HTTP answers" bash -c 'exec 3<> /dev/tcp/127.0.0.1/7480; printf "GET /kv/get?key=greeting HTTP/1.1\r\nHost: 127.0.0.1:7480\r\nAuthorization: Bearer $(kvadm key create)\r\nConnection: close\r\n\r\n" >&3; grep -q hello <&3'
 check "HTTP has its page" bash -c 'exec 3<> /dev/tcp/127.0.0.1/7480; printf "GET /docs/ HTTP/1.1\r\nHost: 127.0.0.1:7480\r\nConnection: close\r\n\r\n" >&3; head -1 <&3 | grep " 200 "'
 check "the daemon is the user kvd" equal "$(stat -c %U "/proc/$(property kvd MainPID)")" kvd
 check "the watchdog watches it" has_property kvd WatchdogUSec "5min 30s"
@@ -107,6 +108,7 @@ check "and has a full copy" until_true 120 kvadm backup ls /var/backups/kvd
 # From here on, as on a machine that is no node.
 systemctl disable --now kvd-backup.timer kvd-backup
 rm -r /etc/kvd/backup.env /var/backups/kvd/*
+printf '%s\n' KVD_ENDPOINTS=127.0.0.1 KVD_KEY_FILE=/var/lib/kvd-backup/key >> /etc/default/kvd-backup
 check "the timer is enabled" systemctl enable --now kvd kvd-backup.timer
 check "it makes a full copy at once" until_true 60 kvadm backup ls /var/backups/kvd
 check "and the run ends" until_true 30 backup_has_ended
@@ -142,7 +144,7 @@ check "kvadm status shows a cluster that serves" until_true 30 kvadm status -q
 kvadm status
 check "a key is written" kvcli put colour green
 check "and read" equal "$(kvcli get -o raw colour)" green
-check "the node beside them is another cluster" equal "$(KVD_ENDPOINTS=127.0.0.1:7400 kvcli get -o raw greeting)" hello
+check "the node beside them is another cluster" equal "$(env -u KVD_ENDPOINTS kvcli get -o raw greeting)" hello
 check "kvd@n1.service is closed enough" exposure kvd@n1.service
 systemctl status --no-pager --lines=0 'kvd@*' | grep -E '●|Status:'
 
@@ -219,7 +221,7 @@ for unit in kvd kvd@n1 kvd@n2 kvd@n3 kvd-backup; do
 done
 stop_client
 check "the data is there" equal "$(kvcli get -o raw colour)" green
-check "that of the node alone, too" equal "$(KVD_ENDPOINTS=127.0.0.1:7400 kvcli get -o raw greeting)" hello
+check "that of the node alone, too" equal "$(env -u KVD_ENDPOINTS kvcli get -o raw greeting)" hello
 check "the operator's settings stay" grep -q "a line of the operator" /etc/kvd/kvd.yaml
 
 step "removal and purge"

@@ -159,10 +159,10 @@ t.test("overlapping updates of one principal all take effect", async (t) => {
   t.match(await kvadm("key ls"), { stdout: /^app +read-only +b\//m });
 });
 
-t.test("creating a second key directory prints a warning", async (t) => {
+t.test("a second key directory requires consent", async (t) => {
   const cluster = await startCluster(t, { nodes: 1 });
-  t.notMatch(await cluster.kvadmLine("cluster secure --out @/one"), { stderr: /warning/ });
-  t.match(await cluster.kvadmLine("cluster secure --out @/two"), { status: 0, stderr: /files from one run/ });
+  t.match(await cluster.kvadmLine("cluster secure --out @/one"), { status: 0 });
+  t.match(await cluster.kvadmLine("cluster secure --out @/two"), { status: 2, stderr: /files from one run/ });
 });
 
 t.test("a rotation whose lock expires during an outage starts again", async (t) => {

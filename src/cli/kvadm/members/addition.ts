@@ -16,18 +16,19 @@ import { SystemRandom } from "../../../system/io/system-random.ts";
 import { changeMembers, memberOfView } from "../../../tools/members/change.ts";
 import { pollMembers } from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { print, printResult } from "../../shared/program/output.ts";
+import { print, printResult, warn } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { isEncrypted } from "../../shared/session/cluster-access.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
 import { earlierPlanIn } from "../../shared/settings/new-node.ts";
 import { differs } from "../../shared/syntax/if-missing.ts";
 import { type LockCheck, withCommandLock } from "../command-lock.ts";
+import { refuseDiscardedSecret } from "../secrets/printed-secret.ts";
 import { otherSecretAt, setAside } from "../secrets/replaced-file.ts";
 import { inheritanceOf } from "./inheritance.ts";
 import { retireInitialMemberFiles } from "./initial-member-files.ts";
 import { becomes, type MemberResult, resultOf, told } from "./member-result.ts";
-import { refuseUnreachable } from "./reachability.ts";
+import { refuseUnbound, refuseUnreachable } from "./reachability.ts";
 
 export type AddStep = Extract<MemberStep, { kind: "add" }>;
 
@@ -58,10 +59,13 @@ async function add(
     refuseOther(existing, step);
     if (existing.role === "voter") return printResult(run, unchanged(before, existing, null));
   }
+  if (path === "-" && !dryRun)
+    refuseDiscardedSecret(run, `the node file of ${step.name}`, "save it with --out FILE");
   const others = path === "-" ? [] : await otherNodesAt(run, path, step.name);
   // An unusable CA must stop the command before the membership changes.
-  const { notes, ...given } = await inheritanceOf(run, client, step, fresh !== undefined);
+  const { notes, warnings, ...given } = await inheritanceOf(run, client, step, fresh !== undefined);
   await refuseUnreachable(step, before.membership.members, fresh !== undefined);
+  await refuseUnbound(run, before.membership.members);
   checkLock();
   const view = await changeMembers(client.operator, {
     step: { ...step, ...(fresh && { key: fresh.publicKey }) },
@@ -85,6 +89,7 @@ async function add(
   if (isLost && isInUse) throw inUse(`${step.name} has already run`, "has_run");
   checkLock();
   await setAside(run, others);
+  for (const warning of warnings) warn(run, warning);
   if (!isLost)
     return writeNodeFile(run, path, { ...earlier, ...joinPlan(view, member, pair), ...given }, notes);
   // The epoch makes this fail if the node has since been promoted to voter.

@@ -2,21 +2,19 @@ import { existsSync } from "node:fs";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
-import type { Address } from "../../../core/base/seams.ts";
 import { isLoopback } from "../../../core/base/text/endpoint-text.ts";
 import type { Member, Membership } from "../../../core/paxos/membership/membership.ts";
 import { ADMIN_DIRECTORY } from "../../../node/settings/admin-directory.ts";
 import { nodeFileName } from "../../../node/settings/cluster-secrets.ts";
 import { withoutLocalhost } from "../../../system/text/listen-address.ts";
 import { Arguments, type Run } from "../../shared/program/command.ts";
-import { print } from "../../shared/program/output.ts";
 import { isOwnAddress, PACKAGED_SETTINGS, SETTINGS_DIRECTORY } from "../../shared/session/local-node.ts";
 import { configOf } from "../../shared/settings/config-options.ts";
 import { typedAddress, unreachableReason } from "../../shared/syntax/member-address.ts";
 import { certifiedHost } from "../secrets/certificate-options.ts";
 import { isPackaged } from "./packaged-node.ts";
 
-/** The address change that takes a single node off loopback when encryption is enabled, so others can join. */
+/** The address change that takes a single node off loopback so that others can join. */
 export interface Growth {
   /** The member, with its new address. */
   readonly member: Member;
@@ -45,9 +43,16 @@ export async function growthOf(run: Run, { members }: Membership): Promise<Growt
     throw usageError(
       `--address: other machines cannot reach ${text}: specify this machine's host name or IP address`,
     );
+  if (
+    isIP(member.address.host) !== 0 &&
+    !isOwnAddress(certifiedHost(member.address.host)) &&
+    !run.args.flag("force")
+  )
+    throw usageError(
+      `--address: this machine does not have the address ${member.address.host}: specify one of its own, or add --force if a NAT forwards it`,
+    );
   const packagedFile = (await isPackaged(run)) ? join(SETTINGS_DIRECTORY, nodeFileName(member)) : undefined;
   if (packagedFile !== undefined) await refuseObstacles(run);
-  warnOfForeign(run, member.address);
   return { member, packagedFile };
 }
 
@@ -65,11 +70,4 @@ async function refuseObstacles(run: Run): Promise<void> {
     throw usageError(`${PACKAGED_SETTINGS} sets 'security: plain': change that to 'security: auto' first`);
   if (config.listen !== undefined && isLoopback(config.listen))
     throw usageError(`${PACKAGED_SETTINGS} binds the node to loopback: remove the setting 'listen' first`);
-}
-
-/** Only a warning, because a NAT may forward that address. */
-function warnOfForeign(run: Run, { host }: Address): void {
-  if (isIP(host) === 0 || isOwnAddress(certifiedHost(host))) return;
-  const note = `warning: this machine does not have the address ${host}; if it is wrong, run kvadm member update after the restart\n`;
-  print(run, { note });
 }

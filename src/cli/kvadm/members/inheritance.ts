@@ -19,6 +19,7 @@ import { awaitMembers, leaderOf, type PolledMember } from "../../../tools/monito
 import type { Run } from "../../shared/program/command.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
 import { certifiedHost, furtherHostsOf, optionalAuthorityOf } from "../secrets/certificate-options.ts";
+import { keptLifetimeMs } from "../secrets/due-certificate.ts";
 import { sharedHostsOf } from "../secrets/shared-hosts.ts";
 
 export const PAIR_OPTIONS = {
@@ -36,8 +37,10 @@ const DEFAULTS: Readonly<Record<string, string>> = {
 
 /** The settings that a new member needs to match the others. */
 export interface Inheritance extends Pick<NodePlan, "tls" | "inherited"> {
-  /** Tells the operator what is and is not inherited. */
+  /** What is inherited. */
   readonly notes: readonly string[];
+  /** What the new member lacks. */
+  readonly warnings: readonly string[];
 }
 
 type Joiner = Pick<Member, "name" | "address">;
@@ -53,16 +56,17 @@ export async function inheritanceOf(
     all.every(({ name, status }) => status !== undefined || name === joiner.name),
   );
   const others = polled.filter(({ name }) => name !== joiner.name);
-  if (!isEncrypted) return { ...changedDefaults(others), notes: [] };
+  if (!isEncrypted) return { ...changedDefaults(others), notes: [], warnings: [] };
   const model = others.find(({ status }) => hasMetric(status?.measures, "door_port"));
   const certified =
     model ?? others.find(({ status }) => hasMetric(status?.measures, "certificate_expiry_ms"));
   const text = certified === undefined ? "" : await client.operator.certificates(certified.address);
-  const [theirs] = certificatesIn(text);
+  const chain = certificatesIn(text);
+  const [theirs] = chain;
   // The poll has the addresses at which this machine reaches the members, which may be loopback.
   const { members } = (await client.operator.members()).membership;
   const running = members.filter(({ name }) => others.some((one) => one.name === name && one.status));
-  const { tls, flaw } = await certificateFor(run, joiner, theirs, (issuers) =>
+  const { tls, flaw } = await certificateFor(run, joiner, chain, (issuers) =>
     sharedHostsOf(client, running, issuers),
   );
   const own = tls === undefined ? {} : { tls };
@@ -70,7 +74,8 @@ export async function inheritanceOf(
     return {
       ...own,
       ...changedDefaults(others),
-      notes: [flaw, httpsWarning(joiner, others)].filter((one) => one !== undefined),
+      notes: [],
+      warnings: [flaw, httpsWarning(joiner, others)].filter((one) => one !== undefined),
     };
   const { ca, crl } = trustIn(text);
   const reported = [...(model.status?.measures?.settings ?? [])];
@@ -83,18 +88,16 @@ export async function inheritanceOf(
     ...(ca && { "tls.ca": TRUST_FILE }),
     ...(crl !== undefined && { "tls.crl": crl === "" ? LIST_FILE : TRUST_FILE }),
   };
-  const note =
-    obstacle === undefined
-      ? `${joiner.name} gets the etcd listener and trust settings of ${model.name}`
-      : `${joiner.name} gets no etcd listener, unlike ${model.name}, because ${obstacle}`;
-  const lack =
-    crl === ""
-      ? `; the revocation list of ${model.name} is too long for this file, or unusable: ` +
-        `before ${joiner.name} starts, set its tls.crl, or copy the list to ${LIST_FILE} in its data directory`
-      : "";
-  const caveat = tls !== undefined && flaw !== undefined ? `; ${flaw}` : "";
-  const notes = [note + lack + caveat, httpsWarning(joiner, others)].filter((one) => one !== undefined);
-  return { ...own, inherited: { settings, trust: (ca ?? "") + (crl ?? "") }, notes };
+  const warnings = [
+    obstacle && `${joiner.name} gets no etcd listener, unlike ${model.name}, because ${obstacle}`,
+    crl === "" &&
+      `the revocation list of ${model.name} is too long for this file, or unusable: ` +
+        `before ${joiner.name} starts, set its tls.crl, or copy the list to ${LIST_FILE} in its data directory`,
+    tls !== undefined && flaw,
+    httpsWarning(joiner, others),
+  ].filter((one) => typeof one === "string");
+  const notes = obstacle ? [] : [`${joiner.name} gets the etcd listener and trust settings of ${model.name}`];
+  return { ...own, inherited: { settings, trust: (ca ?? "") + (crl ?? "") }, notes, warnings };
 }
 
 /** Opening a port to the network is left to the operator, because some clusters serve HTTPS on selected nodes only. */
@@ -106,15 +109,15 @@ function httpsWarning({ name }: Joiner, others: readonly PolledMember[]): string
     .map((one) => one.name);
   if (servers.length === 0) return undefined;
   return (
-    `warning: ${name} does not inherit the HTTPS listener of ${servers.join(", ")}, and serves HTTP only on loopback by default: ` +
+    `${name} does not inherit the HTTPS listener of ${servers.join(", ")}, and serves HTTP only on loopback by default: ` +
     "before it starts, make sure that its kvd.yaml has http.listen, and their other http and tls settings"
   );
 }
 
 /** A certificate and nothing else, for a node that is configured in full by its own settings. */
 export async function certificateOnly(run: Run, joiner: Joiner, isEncrypted: boolean): Promise<Inheritance> {
-  const { tls, flaw } = isEncrypted ? await certificateFor(run, joiner, undefined, async () => []) : {};
-  return { ...(tls !== undefined && { tls }), notes: flaw === undefined ? [] : [flaw] };
+  const { tls, flaw } = isEncrypted ? await certificateFor(run, joiner, [], async () => []) : {};
+  return { ...(tls !== undefined && { tls }), notes: [], warnings: flaw === undefined ? [] : [flaw] };
 }
 
 function changedDefaults(members: readonly PolledMember[]): Pick<NodePlan, "inherited"> {
@@ -151,13 +154,14 @@ function etcdListenerOf({ status }: PolledMember, { host: own }: Address): Reado
   );
 }
 
-/** There is no `tls` if the operator has no CA, or only one that the clients of `theirs` would refuse. */
+/** There is no `tls` if the operator has no CA, or only one that the clients of another member's `chain` would refuse. */
 async function certificateFor(
   run: Run,
   { name, address }: Joiner,
-  theirs: X509Certificate | undefined,
+  chain: readonly X509Certificate[],
   sharedHosts: (issuers?: readonly X509Certificate[]) => Promise<readonly string[]>,
 ): Promise<{ readonly tls?: string; readonly flaw?: string }> {
+  const [theirs] = chain;
   const foreign = {
     flaw: "its certificate is from a different CA than the other members', so their TLS clients may refuse it",
   };
@@ -165,7 +169,9 @@ async function certificateFor(
     const tls = namedPair(run);
     const [own] = certificatesIn(tls);
     if (own !== undefined && isExpired(own))
-      return { tls, flaw: `its certificate expired on ${expiryDayOf(own)}, so TLS clients will refuse it` };
+      throw usageError(
+        `--cert: the certificate expired on ${expiryDayOf(own)}, so TLS clients would refuse it: renew it`,
+      );
     if (theirs !== undefined && own?.issuer !== theirs.issuer) return { tls, ...foreign };
     const missing = (await sharedHosts()).filter(
       (host) => !(isIP(host) ? own?.checkIP(host) : own?.checkHost(host)),
@@ -178,7 +184,11 @@ async function certificateFor(
   const isForeign = theirs !== undefined && !authority?.trusted.some((one) => isSignedBy(theirs, one));
   if (authority !== undefined && (!isForeign || run.args.has("ca")))
     return {
-      tls: await authority.forNode(name, [...hosts, ...(await sharedHosts(authority.trusted))]),
+      tls: await authority.forNode(
+        name,
+        [...hosts, ...(await sharedHosts(authority.trusted))],
+        keptLifetimeMs(chain),
+      ),
       ...(isForeign && foreign),
     };
   const why =

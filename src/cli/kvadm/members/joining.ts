@@ -34,7 +34,7 @@ import {
   pollMembers,
 } from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { print } from "../../shared/program/output.ts";
+import { print, warn } from "../../shared/program/output.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
 import { isOwnAddress } from "../../shared/session/local-node.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../shared/session/session.ts";
@@ -184,9 +184,14 @@ export class Joining {
     return `the lost ${name} was removed, and will be added again`;
   }
 
-  async #planOf(client: Client, view: MembersView, { notes, ...given }: Inheritance): Promise<NodePlan> {
+  async #planOf(
+    client: Client,
+    view: MembersView,
+    { notes, warnings, ...given }: Inheritance,
+  ): Promise<NodePlan> {
     await retireInitialMemberFiles(this.#run, client, view, ".");
     for (const note of notes) print(this.#run, { note: `kvadm: ${note}\n` });
+    for (const warning of warnings) warn(this.#run, warning);
     return { ...joinPlan(view, memberOfView(view, this.#joiner.step.name), this.#pair), ...given };
   }
 }

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Finding } from "../../../tools/monitor/findings.ts";
+import type { PolledMember } from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
 import { PACKAGED_SETTINGS, SETTINGS_DIRECTORY } from "../../shared/session/local-node.ts";
@@ -38,4 +39,21 @@ export async function unusedNodeFiles(run: Run): Promise<readonly Finding[]> {
       consequence: "the node has not loaded the keys and membership from this file",
       remedy: "run systemctl restart kvd; if that fails, see journalctl -u kvd",
     }));
+}
+
+/** Only advice without the package, because clusters for development are unencrypted on purpose. */
+export async function openCluster(run: Run, members: readonly PolledMember[]): Promise<readonly Finding[]> {
+  if (!members.some(({ status }) => status?.measures?.settings.get("security") === "plain")) return [];
+  const isInstalled = await isPackaged(run);
+  return [
+    {
+      severity: isInstalled ? "warning" : "advice",
+      subject: "cluster",
+      evidence: "it is unencrypted, and open to every account on its machine",
+      consequence: "any local user can read and change all keys without authentication",
+      remedy: isInstalled
+        ? "give its clients keys with kvadm key create, run kvadm cluster secure --address HOST, and then systemctl restart kvd"
+        : "unless it is for development, run kvadm cluster secure --out DIR",
+    },
+  ];
 }

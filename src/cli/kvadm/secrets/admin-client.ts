@@ -2,11 +2,13 @@ import { join } from "node:path";
 import { Client } from "../../../client/client.ts";
 import { hasCode } from "../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { keyTagOf } from "../../../core/kv/access/certified.ts";
 import { Endpoint } from "../../../core/transport/endpoint.ts";
 import type { PrincipalItem } from "../../../core/wire/reply-messages.ts";
 import { readNodeKeys } from "../../../node/settings/directory-security.ts";
 import { SECRETS_FILE } from "../../../node/storage/format/schema.ts";
 import { openSystem } from "../../../system/io/open-system.ts";
+import { type Token, verifierOf } from "../../../system/io/principal-token.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
 import { endpointsOf, timeoutOf, withClient } from "../../shared/session/session.ts";
@@ -46,4 +48,20 @@ export async function withAdmin<T>(run: Run, use: (client: Client) => Promise<T>
 
 export async function findPrincipal(client: Client, id: string): Promise<PrincipalItem | undefined> {
   return (await client.principals()).principals.find((one) => one.id === id);
+}
+
+/** The cluster already exists, so its first admin must be added through the log. Returns whether it was missing. */
+export async function registerAdmin(client: Client, firstAdmin: Token): Promise<boolean> {
+  const verifier = verifierOf(firstAdmin);
+  const isRegistered = async () =>
+    (await findPrincipal(client, firstAdmin.id))?.keyTag === keyTagOf(verifier);
+  if (await isRegistered()) return false;
+  try {
+    await client.createPrincipal(firstAdmin.id, { role: "admin", verifier });
+    return true;
+  } catch (error) {
+    // A concurrent run may have registered the key from the same directory.
+    if (hasCode(error, "principal_exists") && (await isRegistered())) return false;
+    throw error;
+  }
 }

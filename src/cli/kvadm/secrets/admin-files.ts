@@ -11,7 +11,7 @@ import { parseToken, verifierOf } from "../../../system/io/principal-token.ts";
 import { readSavedText } from "../../../system/io/private-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { print } from "../../shared/program/output.ts";
+import { warn } from "../../shared/program/output.ts";
 import { differs } from "../../shared/syntax/if-missing.ts";
 import { certifiedHost, furtherHostsOf, HOST_OPTION } from "./certificate-options.ts";
 import {
@@ -24,7 +24,7 @@ import {
 } from "./initial-members.ts";
 import { writeSecretDirectory } from "./secret-directory.ts";
 
-const ADMIN_CERTIFICATE_FILE = "admin.pem";
+export const ADMIN_CERTIFICATE_FILE = "admin.pem";
 
 /** Options of the commands that write an admin directory. */
 export const CERTIFICATE_OPTIONS = {
@@ -99,9 +99,7 @@ function certifiedHostsOf(run: Run): readonly string[] {
   const hosts = furtherHostsOf(run) ?? earlier;
   const dropped = earlier.filter((host) => !hosts.includes(host));
   if (dropped.length > 0)
-    print(run, {
-      note: `kvadm: warning: --host omits ${dropped.join(", ")}, which the lost cluster's TLS clients may use\n`,
-    });
+    warn(run, `--host omits ${dropped.join(", ")}, which the lost cluster's TLS clients may use`);
   return hosts;
 }
 

@@ -1,17 +1,18 @@
 import { existsSync, readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
-import { parseEndpoint } from "../../../core/base/text/endpoint-text.ts";
+import { isLoopback, parseEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 
 export const SETTINGS_DIRECTORY = "/etc/kvd";
 export const PACKAGED_SETTINGS = `${SETTINGS_DIRECTORY}/kvd.yaml`;
-const PACKAGED_DIRECTORY = "/var/lib/kvd/main";
+export const PACKAGED_DIRECTORY = "/var/lib/kvd/main";
 
 /** The local node, for a user who can read its data directory. */
 export interface LocalNode {
   readonly name: string;
   /** The node's own endpoint, followed by those of the other known members. */
   readonly endpoints: readonly string[];
+  readonly isLoopbackOnly: boolean;
   /** The node's secrets file; undefined if the node is unencrypted. */
   readonly keysPath: string | undefined;
 }
@@ -28,8 +29,14 @@ export async function localNodeOf({ environment }: Terminal): Promise<LocalNode 
   if (contact === undefined) return undefined;
   const { name, endpoint, address, others } = contact;
   // Reports show the address that the client used, and the member's address is more informative than loopback.
-  const isHere = address !== endpoint && isOwnAddress(parseEndpoint(address)?.host ?? "");
-  return { name, endpoints: [isHere ? address : endpoint, ...others], keysPath: secretsPath(directory) };
+  const place = parseEndpoint(address);
+  const isHere = address !== endpoint && isOwnAddress(place?.host ?? "");
+  return {
+    name,
+    endpoints: [isHere ? address : endpoint, ...others],
+    isLoopbackOnly: place !== undefined && isLoopback(place),
+    keysPath: secretsPath(directory),
+  };
 }
 
 /** Whether the IP address is currently assigned to this machine. */

@@ -4,7 +4,6 @@ import { usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { formatEndpoint, isLoopback, parseEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import { withoutLocalhost } from "../../../system/text/listen-address.ts";
-import type { Run } from "../program/command.ts";
 
 interface NamedAddress {
   readonly name: string;
@@ -32,12 +31,7 @@ export async function memberAddress(address: Address, isEncrypted = false): Prom
   return { host: found.address, port: address.port };
 }
 
-/** Warns on stderr if the addresses show that one member cannot reach another. */
-export function warnOfUnreachable(run: Run, members: readonly NamedAddress[]): void {
-  const reason = unreachableReason(members);
-  if (reason !== undefined && !run.args.flag("quiet")) run.terminal.err(`kvadm: ${reason}\n`);
-}
-
+/** Why one member could not reach another, if the addresses show it. */
 export function unreachableReason(members: readonly NamedAddress[]): string | undefined {
   const at = ({ name, address }: NamedAddress): string => `${name} at ${formatEndpoint(address)}`;
   const wildcard = members.find(({ address }) => address.host === "0.0.0.0" || address.host === "::");

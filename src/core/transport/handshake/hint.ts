@@ -42,6 +42,7 @@ export function hintText(detail: Uint8Array): string {
       return (
         "accepts only encrypted links: " +
         "pass a key with --key-file or KVD_KEY_FILE, or with --context alongside -E; " +
+        "root on a node needs none, and creates one with `kvadm key create --out FILE`; " +
         "openClient takes the option keyFile; a node needs keys in its data directory"
       );
     case HINT.plainOnly:

@@ -26,7 +26,7 @@ import { withoutLocalhost } from "../../../../system/text/listen-address.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { findsEarlierFile, ifMissingOption } from "../../../shared/syntax/if-missing.ts";
-import { memberAddress, typedAddress, warnOfUnreachable } from "../../../shared/syntax/member-address.ts";
+import { memberAddress, typedAddress, unreachableReason } from "../../../shared/syntax/member-address.ts";
 import { CERTIFICATE_OPTIONS, writeIfMissing } from "../../secrets/admin-files.ts";
 import { initialMembersOf, refuseOtherInitialMembers } from "../../secrets/initial-members.ts";
 import { cannotWrite } from "../../secrets/token-file.ts";
@@ -89,6 +89,7 @@ async function createPlain(run: Run): Promise<Result> {
   );
   const crypto = new SystemCrypto();
   const fresh = orUsage(() => planCluster(members, new SystemRandom().bytes(32), crypto));
+  refuseUnreachable(members);
   const changed = !findsEarlierFile(run, path);
   const plan = changed ? fresh : orUsage(() => parseClusterFile(readSavedText(path).text, crypto));
   refuseOtherInitialMembers(path, initialMembersOf(plan), members);
@@ -97,7 +98,6 @@ async function createPlain(run: Run): Promise<Result> {
   } catch (error) {
     throw cannotWrite(path, error, " with -f");
   }
-  warnOfUnreachable(run, plan.genesis.members);
   const names = members.map((member) => member.name);
   return {
     kind: "cluster",
@@ -128,11 +128,8 @@ async function createEncrypted(run: Run): Promise<Result> {
     ...(lost && { firstAdmin: adminIn(lost) }),
   };
   const secrets = orUsage(() => newClusterSecrets(members, deps, lost ? "inherited" : "generated"));
+  refuseUnreachable(members);
   const earlier = await writeIfMissing(run, directory, members, () => secrets);
-  warnOfUnreachable(
-    run,
-    members.map((member) => ({ name: member.name, address: member })),
-  );
   const told = members.map((member) => ({
     node: member.name,
     endpoint: formatEndpoint(member),
@@ -178,6 +175,11 @@ async function createEncrypted(run: Run): Promise<Result> {
             : `then, here: kvadm -E ${shortEndpoint(first)} --key-file ${keyFile} status\n`,
         ],
   };
+}
+
+function refuseUnreachable(members: readonly NamedEndpoint[]): void {
+  const reason = unreachableReason(members.map((member) => ({ name: member.name, address: member })));
+  if (reason !== undefined) throw usageError(reason);
 }
 
 function adminIn(directory: string): Token {

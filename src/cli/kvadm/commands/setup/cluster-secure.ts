@@ -4,9 +4,9 @@ import type { Client } from "../../../../client/client.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
 import { hasCode } from "../../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
-import { formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
-import { keyTagOf } from "../../../../core/kv/access/certified.ts";
+import { formatEndpoint, isLoopback } from "../../../../core/base/text/endpoint-text.ts";
 import type { Membership } from "../../../../core/paxos/membership/membership.ts";
+import type { MembersView } from "../../../../core/wire/member-messages.ts";
 import type { PrincipalItem } from "../../../../core/wire/reply-messages.ts";
 import { ADMIN_DIRECTORY } from "../../../../node/settings/admin-directory.ts";
 import {
@@ -17,7 +17,6 @@ import {
 import { replaceFile } from "../../../../node/storage/directory/text-files.ts";
 import { AUTHORITY_CERT_FILE } from "../../../../system/certificates/authority.ts";
 import { readKeyFile } from "../../../../system/io/key-file.ts";
-import { type Token, verifierOf } from "../../../../system/io/principal-token.ts";
 import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../../system/io/system-random.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
@@ -27,19 +26,20 @@ import { SETTINGS_DIRECTORY } from "../../../shared/session/local-node.ts";
 import { withClient } from "../../../shared/session/session.ts";
 import { differs, ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { typedAddress } from "../../../shared/syntax/member-address.ts";
+import { demandYes } from "../../../shared/terminal/confirmation.ts";
 import { type Growth, growthOf, refuseWaiting } from "../../members/growth.ts";
-import { findPrincipal } from "../../secrets/admin-client.ts";
+import { openToNetwork } from "../../members/opening.ts";
+import { registerAdmin } from "../../secrets/admin-client.ts";
 import { CERTIFICATE_OPTIONS, writeIfMissing } from "../../secrets/admin-files.ts";
 
-const OTHER_ADMIN =
-  "kvadm: warning: this cluster already has an admin. If an earlier run created it, " +
-  "give all nodes their files from one run: nodes with the keys of different runs cannot communicate\n";
+const RESTART = "systemctl restart kvd";
 
 /** `kvadm cluster secure`. */
 export const secureCommand: Command = {
   usage: "secure",
-  describe: "enable encryption on a running cluster",
-  details: "Required before the cluster can grow to other machines. Nodes load their keys when they restart.",
+  describe: "prepare a running cluster for other machines",
+  details:
+    "Creates an admin key and a CA, and encrypts a cluster that is unencrypted. It takes effect when the nodes restart.",
   options: {
     address: {
       type: "string",
@@ -49,6 +49,8 @@ export const secureCommand: Command = {
       type: "string",
       describe: `a new directory for the node files, the first admin's key and a CA [${ADMIN_DIRECTORY}, for the package's node with --address]`,
     },
+    force: { type: "boolean", describe: "accept an --address that this machine lacks, as behind a NAT" },
+    yes: { type: "boolean", alias: "y", describe: "keep the users of an unencrypted cluster without asking" },
     ...CERTIFICATE_OPTIONS,
     ...ifMissingOption("the cluster is encrypted, or has its keys; finishes an interrupted run"),
   },
@@ -76,29 +78,19 @@ async function secure(run: Run): Promise<Result> {
 
 function alreadySecure({ args }: Run, { members }: Membership): Result {
   const message = "the members of this cluster already have keys: it is encrypted";
-  if (!args.flag("if-missing")) throw new ProgramError(message, { reason: "unsafe", code: "has_keys" });
+  if (!args.flag("if-missing")) {
+    const fix =
+      members.length === 1
+        ? ". To change its address, run kvadm member update, and then kvadm cert renew"
+        : "";
+    throw new ProgramError(message + fix, { reason: "unsafe", code: "has_keys" });
+  }
   const named = args.has("address") && formatEndpoint(typedAddress(args.text("address")));
   if (named && members.every(({ address }) => formatEndpoint(address) !== named))
     throw differs(
       `the cluster is encrypted, but has no member at ${named}: change the address with kvadm member update`,
     );
   return { kind: "cluster_secured", json: { changed: false }, text: `${message}\n` };
-}
-
-/** The cluster already exists, so its first admin must be added through the log. Returns whether it was missing. */
-async function registerAdmin(client: Client, firstAdmin: Token): Promise<boolean> {
-  const verifier = verifierOf(firstAdmin);
-  const isRegistered = async () =>
-    (await findPrincipal(client, firstAdmin.id))?.keyTag === keyTagOf(verifier);
-  if (await isRegistered()) return false;
-  try {
-    await client.createPrincipal(firstAdmin.id, { role: "admin", verifier });
-    return true;
-  } catch (error) {
-    // A concurrent run may have registered the key from the same directory.
-    if (hasCode(error, "principal_exists") && (await isRegistered())) return false;
-    throw error;
-  }
 }
 
 /** Stages the node file for the next start. Returns false if it was already staged. */
@@ -115,22 +107,84 @@ function handToPackage(directory: string, packaged: string): boolean {
   return true;
 }
 
+function directoryOf({ args }: Run, growth: Growth | undefined): string {
+  const directory = args.optionalPath("out") ?? (growth?.packagedFile && ADMIN_DIRECTORY);
+  if (directory !== undefined) return directory;
+  throw usageError(
+    "--out is missing: specify a new directory for the keys. If the package runs this node, run the command as root with --address instead",
+  );
+}
+
+function filesJson(directory: string) {
+  return {
+    dir: directory,
+    key_file: join(directory, ADMIN_KEY_FILE),
+    ca_file: join(directory, AUTHORITY_CERT_FILE),
+  };
+}
+
 async function secureWith(run: Run, client: Client): Promise<Result> {
-  const { clusterId, genesis, membership } = await client.operator.members();
-  if (await isEncrypted(run)) return alreadySecure(run, membership);
+  const view = await client.operator.members();
+  if (!(await isEncrypted(run))) return encrypt(run, client, view);
+  const [from, ...others] = view.membership.members;
+  const isLocal = from !== undefined && others.length === 0 && isLoopback(from.address);
+  const isAsked = run.args.has("address") || !run.args.flag("if-missing");
+  const growth = isLocal && isAsked ? await growthOf(run, view.membership) : undefined;
+  if (from === undefined || growth === undefined) return alreadySecure(run, view.membership);
+  const { member: to, packagedFile } = growth;
+  const directory = directoryOf(run, growth);
+  await openToNetwork(run, client, { view, from, to, directory });
+  const restart = packagedFile === undefined ? "its next restart" : RESTART;
+  return {
+    kind: "cluster_secured",
+    json: {
+      ...filesJson(directory),
+      members: [{ node: to.name, file: null }],
+      existing_principals: [],
+      changed: true,
+    },
+    text: [
+      `${to.name} will listen at ${formatEndpoint(to.address)} after ${restart}\n`,
+      moveAdvice(directory),
+    ],
+  };
+}
+
+/** Any local account can create a user in an unencrypted cluster, and would keep that access. */
+async function confirmUsers({ args, terminal }: Run, users: readonly PrincipalItem[]): Promise<void> {
+  if (users.length === 0 || args.flag("yes")) return;
+  const lines = [
+    "these users were created without authentication, and would keep their access:",
+    ...users.map(({ id, role }) => `  ${id}${role === "none" ? "" : ` (${role})`}`),
+    "revoke any that you do not recognize: kvadm key revoke ID",
+    ...(users.some(({ role }) => role === "admin")
+      ? [
+          "if an earlier run created the admin, use that run's directory: all nodes need their files from one run",
+        ]
+      : []),
+  ].join("\n");
+  if (!terminal.isInteractive) throw usageError(`${lines}\nto keep them, add --yes`);
+  terminal.err(`${lines}\n`);
+  await demandYes(terminal, "keep them?");
+}
+
+async function encrypt(
+  run: Run,
+  client: Client,
+  { clusterId, genesis, membership }: MembersView,
+): Promise<Result> {
   const growth = await growthOf(run, membership);
   const packaged = growth?.packagedFile;
-  const directory = run.args.optionalPath("out") ?? (packaged && ADMIN_DIRECTORY);
-  if (directory === undefined)
-    throw usageError(
-      "--out is missing: specify a new directory for the keys. If the package runs this node, run the command as root with --address instead",
-    );
+  const directory = directoryOf(run, growth);
   const members = growth === undefined ? membership.members : [growth.member];
   const endpoints = members.map(({ name, address }) => ({ name, ...address }));
   const earlier = await writeIfMissing(run, directory, endpoints, async () => {
     refuseWaiting(packaged);
     const deps = { crypto: new SystemCrypto(), random: new SystemRandom() };
-    const taken = (await client.principals()).principals.map(({ id }) => id);
+    const { principals } = await client.principals();
+    // A concurrent run may have written the directory, and registered its admin.
+    if (!existsSync(join(directory, ADMIN_KEY_FILE))) await confirmUsers(run, principals);
+    const taken = principals.map(({ id }) => id);
     return addedClusterSecrets({ clusterId, genesis, joined: { ...membership, members } }, taken, deps);
   });
   if (earlier !== undefined && earlier.cluster_id !== toHex(clusterId)) {
@@ -138,8 +192,7 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
       `'${directory}' has the keys of another cluster: move it elsewhere, or specify another with --out`,
     );
   }
-  const keyFile = join(directory, ADMIN_KEY_FILE);
-  const admin = readKeyFile(keyFile);
+  const admin = readKeyFile(join(directory, ADMIN_KEY_FILE));
   const isNewAdmin = await registerAdmin(client, admin).catch((error: unknown) => {
     if (!hasCode(error, "principal_exists")) throw error;
     // Nodes that got their keys from different directories could not communicate.
@@ -157,17 +210,14 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
   return {
     kind: "cluster_secured",
     json: {
-      dir: directory,
-      key_file: keyFile,
-      ca_file: join(directory, AUTHORITY_CERT_FILE),
+      ...filesJson(directory),
       members: told,
       existing_principals: others.map(({ id }) => id),
       changed,
     },
     text: [
       growth?.packagedFile ? restartAdvice(growth, directory) : addKeysAdvice(told, directory),
-      usersAdvice(others),
-      others.some(({ role }) => role === "admin") ? { note: OTHER_ADMIN } : "",
+      "any local user can create users until the restart, so check kvadm key ls after it\n",
     ],
   };
 }
@@ -184,21 +234,14 @@ function addKeysAdvice(
   ];
 }
 
-function usersAdvice(users: readonly PrincipalItem[]): readonly string[] {
-  const review = "any local user can create users until the restart, so check kvadm key ls after it\n";
-  if (users.length === 0) return [review];
+function restartAdvice({ member }: Growth, directory: string): readonly string[] {
   return [
-    "these users were created without authentication, and keep their access:\n",
-    ...users.map(({ id, role }) => `  ${id}${role === "none" ? "" : ` (${role})`}\n`),
-    "revoke any that you do not recognize: kvadm key revoke ID\n",
-    review,
+    `${member.name} will be encrypted, at ${formatEndpoint(member.address)}, after: ${RESTART}\n`,
+    "then every client but root needs an access key: see kvadm key create --help\n",
+    moveAdvice(directory),
   ];
 }
 
-function restartAdvice({ member }: Growth, directory: string): readonly string[] {
-  return [
-    `${member.name} will be encrypted, at ${formatEndpoint(member.address)}, after: systemctl restart kvd\n`,
-    "then every client but root needs an access key: see kvadm key create --help\n",
-    `${directory} has the admin's key and the CA: move it off this machine once the cluster has grown\n`,
-  ];
+function moveAdvice(directory: string): string {
+  return `${directory} has the admin's key and the CA: move it off this machine once the cluster has grown\n`;
 }

@@ -15,12 +15,12 @@ import { hasMajority, outageOf, type PolledMember, pollMembers } from "../../../
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { ExitCode } from "../../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
-import { print, printResult } from "../../../shared/program/output.ts";
+import { print, printResult, warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { isEncrypted, keyOptionsOf } from "../../../shared/session/cluster-access.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
-import { memberAddress, typedAddress, warnOfUnreachable } from "../../../shared/syntax/member-address.ts";
+import { memberAddress, typedAddress } from "../../../shared/syntax/member-address.ts";
 import { memberNamed } from "../../../shared/syntax/named-member.ts";
 import { ProgressLine } from "../../../shared/terminal/progress-line.ts";
 import { withCommandLock } from "../../command-lock.ts";
@@ -29,7 +29,7 @@ import { PAIR_OPTIONS } from "../../members/inheritance.ts";
 import { type MemberResult, resultOf, withGroupsOf } from "../../members/member-result.ts";
 import { knownMembers, memberLines, memberRows } from "../../members/member-table.ts";
 import { unusedNodeFiles } from "../../members/packaged-node.ts";
-import { refusePlainMove } from "../../members/reachability.ts";
+import { checkMove, refusePlainMove } from "../../members/reachability.ts";
 import { checkFormerMember, confirmHalfDone } from "../../members/replacement.ts";
 import { refuseRemovalDuringStop } from "../../members/stop-reservation.ts";
 import { CA_OPTION, HOST_OPTION } from "../../secrets/certificate-options.ts";
@@ -281,11 +281,13 @@ async function step(run: Run, wanted: MemberStep): Promise<Result> {
   const dryRun = run.args.flag("dry-run");
   return withClient(run, async (client) => {
     const { membership } = await client.operator.members();
-    if (wanted.kind === "update" && wanted.address !== undefined && !(await isEncrypted(run)))
-      refusePlainMove(memberNamed(membership, wanted.name), wanted.address);
+    if (wanted.kind === "update" && wanted.address !== undefined) {
+      const member = memberNamed(membership, wanted.name);
+      if (!(await isEncrypted(run))) refusePlainMove(member, wanted.address);
+      checkMove(run, { ...member, address: wanted.address }, membership.members);
+    }
     const change = async (): Promise<MemberResult> => {
       const view = await changeMembers(client.operator, { step: wanted, dryRun });
-      if (wanted.kind === "update") warnOfUnreachable(run, view.membership.members);
       return resultOf(view, { step: wanted, dryRun, wasSo: isAsWanted(membership, wanted) });
     };
     return wanted.kind === "remove" ? removing(run, client, wanted.name, change) : change();
@@ -313,7 +315,10 @@ async function removing(
     if (!(error instanceof KvdError)) throw error;
     // The members also revoke it, and may already have done so.
     if (error.failure.code !== "principal_not_found")
-      print(run, { note: `warning: its backup key may still exist: kvadm key revoke ${id}\n` });
+      warn(
+        run,
+        `the backup key of ${name} is valid until the members revoke it; to do that now: kvadm key revoke ${id}`,
+      );
   }
   if (!commands) return result;
   return {

@@ -17,7 +17,7 @@ import type { Json, Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { wrapped } from "../../../shared/terminal/physical-lines.ts";
 import { outdatedInitFiles } from "../../members/init-files.ts";
-import { unusedNodeFiles } from "../../members/packaged-node.ts";
+import { openCluster, unusedNodeFiles } from "../../members/packaged-node.ts";
 import { secretsOnNodes } from "../../secrets/secrets-on-nodes.ts";
 
 /** `kvadm health`: exits with code 7 if it finds a problem. */
@@ -126,6 +126,7 @@ async function examined(run: Run): Promise<readonly Finding[]> {
       return [
         ...here,
         ...findings,
+        ...(await openCluster(run, members)),
         ...outdatedInitFiles(members),
         ...(await secretsOnNodes(run, members)),
         ...(members.length > 1 ? await apiServerFindings() : []),

@@ -4,6 +4,8 @@ import t from "tap";
 import { keyCommand } from "../../../../../src/cli/kvadm/commands/access/key.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
+import { EMPTY_BYTES } from "../../../../../src/core/base/bytes.ts";
+import { prefixGrant } from "../../../../../src/core/kv/access/grants.ts";
 import { parseToken } from "../../../../../src/system/io/principal-token.ts";
 import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
 import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
@@ -82,11 +84,33 @@ t.test("invalid arguments give a usage error, or name their rule", async (t) => 
   t.equal(keyCommand.usage.split(" ")[0], "key");
 });
 
-t.test("a prefix that looks like a list gets a warning", async (t) => {
-  t.match(await kvadm("key", "create", "--prefix", "/a/,/b/"), {
-    status: 0,
-    stderr: /is treated as one prefix/,
-  });
+/** The principal's row in `key ls`, without its id. */
+const rowOf = async (id: string) =>
+  (await kvadm("key", "ls")).stdout.match(`\n${id} +(.*)`)?.[1]?.replace(/ +/g, " ").replace(/ -$/, "");
+
+t.test("a prefix that is empty, a list or a pattern is refused, unless it is explicit", async (t) => {
+  await kvadm("key", "create", "--id", "narrow", "--prefix", "a/");
+  for (const option of ["--prefix", "--read", "--write"])
+    for (const [values, stderr] of [
+      [[], /./],
+      [[""], /is empty.*--all/],
+      [["/a/,/b/"], /repeat the option/],
+      [["a/*"], /omit the \*/],
+    ] as const)
+      for (const command of ["create --id refused", "update narrow"])
+        t.match(await kvadm("key", ...command.split(" "), option, ...values), { status: 2, stderr });
+  t.match(await kvadm("key", "update", "narrow", "--all", "--prefix", "b/"), { status: 2 });
+  t.strictSame([await rowOf("refused"), await rowOf("narrow")], [undefined, "read-write a/ - 2"]);
+  for (const [words, row] of [
+    [["--all"], /^read-write - - 2$/],
+    [["--prefix", "a\\x2a\\x2c", "-k", "escaped"], /^read-write a\*, - 2$/],
+    [["--prefix", "", "--all"], /^read-write - - 2$/],
+    [["--prefix", "a/", "--read", "", "--all"], /^read-write a\/ - 2 read for all keys$/],
+  ] as const) {
+    t.match(await kvadm("key", "update", "narrow", ...words), { status: 0, stderr: /^$/ });
+    t.match(await rowOf("narrow"), row);
+  }
+  await kvadm("key", "revoke", "narrow");
 });
 
 t.test("a password that is unusable, or that others can read, makes no key", async (t) => {
@@ -125,52 +149,97 @@ t.test("an invalid KVD_OUTPUT is refused before a user is created", async (t) =>
   t.notMatch((await kvadm("key", "ls")).stdout, "seen");
 });
 
-t.test("--read and --write limit a role that already includes them", async (t) => {
-  const rowOf = async (id: string) =>
-    (await kvadm("key", "ls")).stdout.match(`\n${id} +(.*)`)?.[1]?.replace(/ +/g, " ").replace(/ -$/, "");
+t.test("--read and --write limit a role that already includes them, or are refused", async (t) => {
   await kvadm("key", "create", "--id", "updated");
   for (const [options, row] of [
     ["read-only --read app/", /^read-only app\/ - 2$/],
     ["read-only --read app/ --write log/", /^read-only app\/ - 2 write for the prefix .?log\/.?$/],
     ["read-only --write log/", /^read-only - - 2 write for the prefix .?log\/.?$/],
-    ["read-write --read app/ --write log/", /^none - - 2 read for the prefix .*, write for the prefix/],
-    ["read-write --write log/", /^none - - 2 write for the prefix/],
-    ["backup --read app/", /^backup - - 2 read for all keys$/],
+    ["read-only --all --read app/", undefined],
+    ["read-write --read app/ --write log/", undefined],
+    ["read-write --write log/", undefined],
+    ["backup --read app/", undefined],
+    ["admin --read app/", undefined],
   ] as const) {
     const words = ["--role", ...options.split(" ")];
-    const { stderr } = await kvadm("key", "create", "--id", "created", ...words);
-    t.equal(stderr.includes("do not limit this user"), options.startsWith("backup"), options);
-    const updated = await kvadm("key", "update", "updated", ...words);
-    for (const notes of [stderr, updated.stderr])
-      t.equal(
-        notes.includes("replace the permissions"),
-        !/^(?:backup|read-only --write)/.test(options),
-        options,
-      );
-    for (const id of ["created", "updated"]) t.match(await rowOf(id), row, `${id} with ${options}`);
+    const outcome = row ? { status: 0 } : { status: 2, stderr: /would not limit this user/ };
+    t.match(await kvadm("key", "create", "--id", "created", ...words), outcome, options);
+    t.match(await kvadm("key", "update", "updated", ...words), outcome, options);
+    if (row === undefined) t.equal(await rowOf("created"), undefined);
+    else for (const id of ["created", "updated"]) t.match(await rowOf(id), row, `${id} with ${options}`);
     await kvadm("key", "revoke", "created");
   }
 });
 
-t.test(
-  "an existing user whose --read limits nothing keeps its permissions, and they are shown",
-  async (t) => {
-    const create = "key create --id wide --role read-only --read app/".split(" ");
-    await kvadm(...create, "--prefix", "");
-    t.match(await kvadm(...create, "--if-missing"), { status: 0, stderr: /wide has access to all keys/ });
-    t.match((await kvadm("key", "ls")).stdout, /^wide +read-only +- +- +2 +read for all keys$/m);
-    const { keys } = JSON.parse((await kvadm("key", "ls", "-o", "json")).stdout);
-    t.strictSame(keys.find(({ id }: { id: string }) => id === "wide").grants, [
-      { access: "read", start: "app/", end: "app0" },
-      { access: "read", start: "" },
-    ]);
-  },
-);
+t.test("a new role gives no more access than it names", async (t) => {
+  const update = (options: string) => cluster.kvadmLine(`key update shop ${options}`);
+  await cluster.kvadmLine("key create --id shop --prefix a/ --prefix b/ --write log/");
+  await update("--role read-only");
+  t.match(await rowOf("shop"), /^read-only a\/ - 2 read for the prefix .?b\/.?$/);
+  t.match(await update("--role read-write"), { status: 2, stderr: /name those that it may write/ });
+  await update("--role read-only --prefix a/");
+  t.match(await update("--role read-write"), { status: 0 });
+  t.equal(await rowOf("shop"), "read-write a/ - 2");
+});
 
-t.test("cluster secure lists the users from before encryption, and how to revoke them", async (t) => {
+t.test("a user with wider access is shown as such, and --if-missing refuses it", async (t) => {
+  const client = await cluster.client();
+  await kvadm("key", "create", "--id", "wide");
+  const grants = [prefixGrant("read", Buffer.from("app/"))];
+  await client.changeAccess({
+    kind: "set-rights",
+    id: "wide",
+    role: "read-only",
+    prefix: EMPTY_BYTES,
+    grants,
+  });
+  const ensure = () => cluster.kvadmLine("key create --id wide --role read-only --read app/ --if-missing");
+  t.match(await ensure(), { status: 8, stderr: /different permissions/ });
+  t.equal(await rowOf("wide"), "read-only - - 2 read for all keys");
+  const { keys } = JSON.parse((await kvadm("key", "ls", "-o", "json")).stdout);
+  t.strictSame(keys.find(({ id }: { id: string }) => id === "wide").grants, [
+    { access: "read", start: "app/", end: "app0" },
+    { access: "read", start: "" },
+  ]);
+  await cluster.kvadmLine("key update wide --role read-only --read app/");
+  t.match(await ensure(), { status: 0 });
+  await client.changeAccess({ kind: "add-role", name: "writer" });
+  await client.changeAccess({ kind: "give-role", id: "wide", name: "writer" });
+  t.match(await ensure(), { status: 8 }, "an etcd role adds permissions");
+});
+
+t.test("--quiet discards no secret", async (t) => {
+  const line = cluster.kvadmLine;
+  t.match(await line("key create --id quiet -q"), { status: 2, stderr: /only copy.*--out/ });
+  t.match(await line("key create --id quiet --out @/quiet.key -q"), { status: 0 });
+  t.match(await line("key rotate quiet -q"), { status: 2, stderr: /only copy.*--out/ });
+  t.match(
+    await line("key create --id quiet --out @/quiet.key --if-missing"),
+    { status: 0 },
+    "it kept its key",
+  );
+  t.match(await line("key create --id quiet --if-missing -q"), { status: 0 });
+  t.match(await line("key rotate quiet --out @/quiet.key -q"), { status: 0 });
+  t.match(await line("member add n2 127.0.0.1:1 --out - -q"), { status: 2, stderr: /only copy/ });
+  t.notMatch((await line("member ls")).stdout, "n2");
+});
+
+t.test("doctor reports that an unencrypted cluster is open", async (t) => {
+  t.match(
+    (await kvadm("doctor")).stdout,
+    /^advice +cluster: .*open to every account.*kvadm cluster\s+secure/ms,
+  );
+});
+
+t.test("cluster secure keeps the users from before encryption only with consent", async (t) => {
   await kvadm("key", "create", "--id", "early", "--role", "admin");
   const secure = ["cluster", "secure", "--out", join(dir, "prod"), "--if-missing"];
-  t.match((await kvadm(...secure)).stdout, /\n {2}early \(admin\)\n.*kvadm key revoke ID/s);
+  t.match(await kvadm(...secure), {
+    status: 2,
+    stderr: / {2}early \(admin\)\n.*kvadm key revoke ID.*--yes/s,
+  });
+  t.throws(() => statSync(join(dir, "prod")));
+  t.match(await kvadm(...secure, "--yes"), { status: 0 });
   const ids = JSON.parse((await kvadm(...secure, "-o", "json")).stdout).existing_principals;
   t.strictSame([ids.includes("early"), ids.includes("admin")], [true, false]);
 });

@@ -85,6 +85,7 @@ t.test("an impossible change is refused with its reason", async (t) => {
     [["add", "n3", "127.0.0.1:x"], 2, /is not HOST:PORT/],
     [["add", "n3", "127.0.0.1:2", "--learner", "--wait"], 2, /--learner/],
     [["add", "n3", "192.0.2.3", "--dry-run"], 2, /cannot reach n1 .* kvadm cluster secure --address/],
+    [["update", "n2", "[::1]:1", "--dry-run"], 2, /cannot reach each other/],
     [["update", "n1", "192.0.2.1", "--dry-run"], 2, /only on loopback.* kvadm cluster secure --address/],
     [["add", "n3", "::1"], 2, /brackets/],
     [["rotate-key", "n9"], 2, /no member is named 'n9'; the members are n1, n2/],
@@ -130,8 +131,8 @@ t.test("a hand-over by the only member fails at once", async (t) => {
   t.match(await run(KVADM, "failover"), { status: 1, stderr: /n1 is the only member/ });
 });
 
-const secure = (address: string) =>
-  run(KVADM, "cluster", "secure", "--address", address, "--out", join(dir, "keys"));
+const secure = (address: string, ...more: readonly string[]) =>
+  run(KVADM, "cluster", "secure", "--address", address, "--out", join(dir, "keys"), ...more);
 
 t.test("a cluster of several members gets no new address with its keys", async (t) => {
   await member("add", "n2", THERE, "-f", FILE);
@@ -146,7 +147,7 @@ t.test("a removal stands if the backup's key cannot be revoked, and says how to 
   t.match(await member("remove", "n2"), {
     status: 0,
     stdout: /^n2 is no longer a member/,
-    stderr: /its backup key may still exist: kvadm key revoke kvd-backup-\w+\n/,
+    stderr: /backup key of n2 is valid until .*: kvadm key revoke kvd-backup-\w+\n/,
   });
   t.match(JSON.parse((await member("ls", "-o", "json")).stdout), { members: [{ node: "n1" }] });
 });
@@ -154,5 +155,7 @@ t.test("a removal stands if the backup's key cannot be revoked, and says how to 
 t.test("a single node gets no address that other machines cannot reach", async (t) => {
   for (const address of [THERE, "localhost:1", "[::1]:1", "0.0.0.0:1"])
     t.match(await secure(address), { status: 2, stderr: /other machines cannot reach/ }, address);
+  t.match(await secure("198.51.100.1"), { status: 2, stderr: /does not have the address.*--force/ });
   t.notOk(existsSync(join(dir, "keys")));
+  t.match(await secure("198.51.100.1", "--force"), { status: 0 });
 });

@@ -76,7 +76,10 @@ t.test(
     const { findings } = JSON.parse(stdout);
     t.same(
       findings.filter((finding: Finding) => !ofTheMachine(finding)).map(({ evidence }: Finding) => evidence),
-      ["kvadm backup run has never backed up this cluster"],
+      [
+        "kvadm backup run has never backed up this cluster",
+        "it is unencrypted, and open to every account on its machine",
+      ],
     );
     t.equal(status, findings.every(({ severity }: Finding) => severity === "advice") ? 0 : 7);
     // A link that is replaced counts afresh, as when two nodes have dialled each other at once.
