@@ -3,8 +3,8 @@ import type { Clock, Timer, Timers } from "../../core/base/seams.ts";
 import { SuspensionClock } from "../../core/base/suspension-clock.ts";
 
 /**
- * The fraction of the TTL for which a lease is trusted after sending a keep-alive. Cluster time runs at most 1 % faster
- * than the leader's clock, and the clock rates of two machines differ by less than another 1 %.
+ * The fraction of the TTL for which a lease is trusted after sending a keep-alive. The clock rates of two machines
+ * differ by less than 1 %, and a 0.12.0 leader runs cluster time up to another 1 % fast.
  */
 const RELIABLE_SHARE = 0.98;
 const KEEP_ALIVES_PER_TTL = 3;

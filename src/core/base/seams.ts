@@ -1,7 +1,7 @@
 /** Monotonic time in ms, not wall time. The process stops if it ever runs backwards. */
 export interface Clock {
   nowMs(): number;
-  /** Wall-clock time in Unix milliseconds. Use it only for display, and to slew cluster time. */
+  /** Wall-clock time in Unix milliseconds. It can jump, so no timeout or TTL may depend on it. */
   wallMs(): number;
 }
 

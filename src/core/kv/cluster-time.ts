@@ -1,34 +1,27 @@
 import { assert } from "../base/assert.ts";
 import { BALLOT_ZERO, type Ballot } from "../base/ids.ts";
 
-/** Maximum rate at which the leader slews cluster time toward the wall clock: 1%. */
-const SLEW_RATE_MAX = 0.01;
 /** An idle leader reports its time once a second. A longer gap is an outage, when leases could not be renewed. */
 const SILENCE_MS_MAX = 1_000;
 
 /**
- * The leader's clock for batch timestamps: cluster time at its first applied entry plus elapsed monotonic time, slewed
- * toward the wall clock by at most 1%. A wall clock jump therefore cannot shift a lease or deadline by more than that.
+ * The leader's clock for batch timestamps: cluster time at its first applied entry plus elapsed monotonic time. It never
+ * catches up with the wall clock, because running fast would shorten every TTL.
  */
 export class LeaderClock {
-  #timeMs: number;
-  #nowMs: number;
+  readonly #startMs: number;
+  readonly #startedAtMs: number;
 
   /** If `timeMs` is 0, no timestamps or deadlines exist yet, so the clock starts at wall time. */
   constructor(timeMs: number, nowMs: number, wallMs: number) {
-    this.#timeMs = timeMs === 0 ? wallMs : timeMs;
-    this.#nowMs = nowMs;
+    this.#startMs = timeMs === 0 ? wallMs : timeMs;
+    this.#startedAtMs = nowMs;
   }
 
-  /** The timestamp for a batch proposed now, in integer milliseconds. Never decreases. */
-  stamp(nowMs: number, wallMs: number): number {
-    const elapsedMs = nowMs - this.#nowMs;
-    assert(elapsedMs >= 0, "the monotonic clock ran backwards");
-    const straightMs = this.#timeMs + elapsedMs;
-    const slewMs = elapsedMs * SLEW_RATE_MAX;
-    this.#timeMs = straightMs + Math.min(slewMs, Math.max(-slewMs, wallMs - straightMs));
-    this.#nowMs = nowMs;
-    return Math.floor(this.#timeMs);
+  /** The timestamp for a batch proposed now, in integer milliseconds. */
+  stamp(nowMs: number): number {
+    assert(nowMs >= this.#startedAtMs, "the monotonic clock ran backwards");
+    return Math.floor(this.#startMs + (nowMs - this.#startedAtMs));
   }
 }
 

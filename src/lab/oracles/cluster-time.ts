@@ -1,7 +1,5 @@
 import { demand } from "./violation.ts";
 
-/** The maximum rate at which a leader slews cluster time toward its wall clock. */
-export const SLEW_MAX = 0.01;
 /** The tolerance for rounding errors. */
 const ROUNDING_MS = 2;
 
@@ -52,6 +50,6 @@ export class ClusterTimeOracle {
   }
 
   #latest(anchor: Anchor, atMs: number): number {
-    return anchor.stampMs + (atMs - anchor.atMs) * this.#rateMax * (1 + SLEW_MAX) + ROUNDING_MS;
+    return anchor.stampMs + (atMs - anchor.atMs) * this.#rateMax + ROUNDING_MS;
   }
 }

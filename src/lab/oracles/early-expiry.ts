@@ -1,5 +1,4 @@
 import type { Batch } from "../../core/kv/command.ts";
-import { SLEW_MAX } from "./cluster-time.ts";
 import { executionKey } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 
@@ -8,8 +7,8 @@ const ROUNDING_MS = 4;
 
 /**
  * Checks that nothing expires early (I25). Between the proposals of any two slots, cluster time must advance no more
- * than the fastest clock did, across all changes of leader. So a key or lease of T ms lives for at least T / (1.01 ×
- * the fastest clock's rate) of true time, from the proposal that creates it to the proposal that ends it.
+ * than the fastest clock did, across all changes of leader. So a key or lease of T ms lives for at least T divided
+ * by the fastest clock's rate, in true time, from the proposal that creates it to the proposal that ends it.
  *
  * `ClusterTimeOracle` checks the rate of cluster time over the whole run. This class checks every interval, because cluster time
  * that has fallen behind must not catch up at the cost of a lease.
@@ -27,7 +26,7 @@ export class EarlyExpiryOracle {
   /** `clockRateMax` is the rate of the fastest member's clock. `slackMs` is how far a leader's clock may lag and catch up. */
   constructor(clockRateMax: number, slackMs = ROUNDING_MS) {
     this.#slackMs = slackMs;
-    this.#rateMax = clockRateMax * (1 + SLEW_MAX);
+    this.#rateMax = clockRateMax;
   }
 
   /** `atMs` is true time plus all monotonic clock jumps. */

@@ -5,7 +5,7 @@ import type { ChosenEntry } from "../../core/paxos/effects.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { decodeBatch } from "../../core/wire/commands/command-codec.ts";
 import type { Step } from "../../node/runtime/step.ts";
-import { ClusterTimeOracle, SLEW_MAX } from "../oracles/cluster-time.ts";
+import { ClusterTimeOracle } from "../oracles/cluster-time.ts";
 import { Compactions } from "../oracles/compaction.ts";
 import { EarlyExpiryOracle } from "../oracles/early-expiry.ts";
 import { equalData } from "../oracles/equal-data.ts";
@@ -60,7 +60,7 @@ export class GroupOracle {
     const diskOf = (index: number) => present(members[index], "the member exists").disk;
     const rateMax = Math.max(...clockRates, 1);
     this.#options = options;
-    this.#rateMax = rateMax * (1 + SLEW_MAX);
+    this.#rateMax = rateMax;
     this.#log = ledger.logOf(group);
     this.protocol = new ProtocolOracle({ ...options, names, diskOf });
     this.bounds = new StaleBounds(() => new Map(members.map(({ name, host }) => [name, host.nowMs()])));

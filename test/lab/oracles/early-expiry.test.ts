@@ -23,9 +23,9 @@ t.test("lost time is never made up, because a lease would end early", async (t) 
   );
 });
 
-t.test("a fast clock, and one that follows its wall clock, is within its bounds", async (t) => {
-  t.doesNotThrow(() => pass(new EarlyExpiryOracle(1.05), [0, 0], [10_600, 10_000]));
-  t.throws(() => pass(new EarlyExpiryOracle(1.05), [0, 0], [10_700, 10_000]), /^I25/);
+t.test("a fast clock is within its bounds, but cluster time may not outrun it", async (t) => {
+  t.doesNotThrow(() => pass(new EarlyExpiryOracle(1.05), [0, 0], [10_500, 10_000]));
+  t.throws(() => pass(new EarlyExpiryOracle(1.05), [0, 0], [10_600, 10_000]), /^I25/);
 });
 
 t.test("a batch that is chosen late was stamped when it was proposed first", async (t) => {
