@@ -14,7 +14,6 @@ import type { LeaderHint, NodeStatus } from "../core/wire/status-messages.ts";
 import { fenced } from "./arguments/fence.ts";
 import { answeredAs, consistencyOf, readTarget } from "./arguments/freshness.ts";
 import { bytesOf } from "./arguments/key-bytes.ts";
-import { lossIn } from "./arguments/lossy-json.ts";
 import { revisionOf, validateOptions, verifierOf, wholeNumber } from "./arguments/misuse.ts";
 import type { Modification } from "./arguments/operations.ts";
 import {
@@ -27,7 +26,6 @@ import {
 import { LOCK_NAMES, PAST_NAMES, READ_NAMES, REQUEST_NAMES } from "./arguments/option-names.ts";
 import { ownCopy } from "./arguments/own-copy.ts";
 import { atOf } from "./arguments/past.ts";
-import { droppedSafeguards, guardedParts } from "./arguments/safeguards.ts";
 import { modifyReply, timedModify } from "./arguments/timed-modify.ts";
 import type { TxnRequest } from "./arguments/txn.ts";
 import { txnOperation } from "./arguments/txn.ts";
@@ -84,6 +82,7 @@ import type {
   WatchOptions,
   WriteOptions,
 } from "./options.ts";
+import { compactHistory } from "./past/compact.ts";
 import { Diff } from "./past/diff.ts";
 import { Restore, type RestoreSource } from "./past/restore.ts";
 import { revisionsOf } from "./past/revisions.ts";
@@ -139,17 +138,6 @@ type Restriction = Pick<ClientSession, "rights" | "proxy" | "calls" | "writer"> 
 };
 
 export type Seams = Pick<ClientSystem, "clock" | "timers" | "random" | "bounds">;
-type WriteMethod =
-  | "put"
-  | "putJson"
-  | "putAll"
-  | "updateJson"
-  | "delete"
-  | "deleteRange"
-  | "modify"
-  | "txn"
-  | "touch"
-  | "restore";
 /** A client uses the network unless another transport is supplied. */
 type System = ClientSystem | (Seams & { readonly calls: Calls });
 
@@ -264,40 +252,21 @@ export class Client {
 
   /** Stores a value, optionally with a condition and a lifetime. */
   put(key: Bytes, value: Bytes, options: PutOptions = NO_OPTIONS): Promise<PutReply> {
-    return this.#put("put", key, value, options);
+    if (options?.requestId === undefined) return this.#put(key, value, options);
+    return firstResult(options, (asked) => this.#put(key, value, asked));
   }
 
-  #put(method: WriteMethod, key: Bytes, value: Bytes, options: PutOptions = NO_OPTIONS): Promise<PutReply> {
-    if (options?.requestId === undefined) return this.#putOnce(method, key, value, options);
-    return firstResult(options, (asked) => this.#putOnce(method, key, value, asked));
+  #put(key: Bytes, value: Bytes, options: PutOptions): Promise<PutReply> {
+    return this.#caller.change(() => fenced(putOperation(key, value, options), options), options);
   }
 
-  #putOnce(method: WriteMethod, key: Bytes, value: Bytes, options: PutOptions): Promise<PutReply> {
-    return this.#caller.change(() => {
-      if (options !== NO_OPTIONS) this.#warnOfDropped(method, options);
-      return fenced(putOperation(key, value, options), options);
-    }, options);
-  }
-
-  /** May throw. Call this before the method's first `await`, while the application's call is still on the stack. */
-  #warnOfDropped(method: WriteMethod, options: unknown): void {
-    for (const message of droppedSafeguards(options)) this.#warn(method, message, "KVD_UNDEFINED_OPTION");
-  }
-
-  #warn(method: WriteMethod, message: string, code: string): void {
-    if ("warnCaller" in this.#system) this.#system.warnCaller?.(message, Client.prototype[method], code);
-  }
-
-  /** Like `put`, for a value that is stored as JSON. The compiler rejects a Map, a Set or a promise. */
+  /** Like `put`, for a value that is stored as JSON. Rejects what JSON cannot represent, such as a Map or NaN. */
   async putJson<Value, Tag = never>(
     key: Bytes & JsonCheck<Tag>,
     value: Value | Tagged<Tag>,
     options?: PutOptions,
   ): Promise<PutReply> {
-    const written = jsonTextOf(value);
-    const loss = lossIn(value, written);
-    if (loss !== undefined) this.#warn("putJson", loss, "KVD_LOSSY_JSON");
-    return this.#put("putJson", key, written, options);
+    return this.put(key, jsonTextOf(value), options);
   }
 
   /**
@@ -306,11 +275,8 @@ export class Client {
    * lease, but one that expires during the update is created again without either, unless `update` throws.
    */
   async updateJson<Value>(key: Bytes, update: Update<Value>, options: UpdateOptions = {}): Promise<Value> {
-    this.#warnOfDropped("updateJson", options);
-    const warn = (message: string): void => this.#warn("updateJson", message, "KVD_LOSSY_JSON");
-    const source = { client: this, queue: this.#updates, seams: this.#system, warn };
-    // Awaiting keeps this method in the async stack trace, where a warning finds its call site.
-    return await updateJson(source, bytesOf(key), update, ownCopy(options));
+    const source = { client: this, queue: this.#updates, seams: this.#system };
+    return updateJson(source, bytesOf(key), update, ownCopy(options));
   }
 
   /** Deletes a key, optionally with a condition. `deleted` is false if the key did not exist. */
@@ -320,10 +286,7 @@ export class Client {
   }
 
   #delete(key: Bytes, options: WriteOptions): Promise<DeleteReply> {
-    return this.#caller.change(() => {
-      this.#warnOfDropped("delete", options);
-      return fenced(deleteOperation(key, options), options);
-    }, options);
+    return this.#caller.change(() => fenced(deleteOperation(key, options), options), options);
   }
 
   /**
@@ -332,7 +295,6 @@ export class Client {
    * applied.
    */
   async deleteRange(options: DeleteRangeOptions): Promise<DeleteRangeReply> {
-    this.#warnOfDropped("deleteRange", options);
     return deleteRange(ownCopy(options), {
       nowMs: () => this.#caller.clock.nowMs(),
       caller: this.#caller,
@@ -346,16 +308,11 @@ export class Client {
     entries: Iterable<readonly [key: Bytes, value: Bytes, lifetime?: LifetimeOptions]>,
     options: FencedOptions = {},
   ): Promise<PutAllReply> {
-    const check = (part: unknown): void => this.#warnOfDropped("putAll", part);
-    return this.#caller.change(() => {
-      check(options);
-      return fenced(putAllOperation(entries, check), options);
-    }, options);
+    return this.#caller.change(() => fenced(putAllOperation(entries), options), options);
   }
 
   /** Computes a key's new value from its current one, on the server. */
   async modify(key: Bytes, change: Modification, options: ModifyOptions = {}): Promise<ModifyReply> {
-    this.#warnOfDropped("modify", options);
     if (options?.requestId === undefined) return this.#modify(key, change, options);
     return firstResult(options, (asked) => this.#modify(key, change, asked));
   }
@@ -370,16 +327,11 @@ export class Client {
 
   /** Atomically runs `do` if all comparisons succeed, and `else` otherwise. */
   async txn(request: TxnRequest, options: FencedOptions = {}): Promise<TxnReply> {
-    return this.#caller.change(() => {
-      const operation = fenced(txnOperation(request), options);
-      for (const part of [options, ...guardedParts(request)]) this.#warnOfDropped("txn", part);
-      return operation;
-    }, options);
+    return this.#caller.change(() => fenced(txnOperation(request), options), options);
   }
 
   /** Sets a key's time to live without rewriting it. Refused for a key that belongs to a lease. */
   async touch(key: Bytes, ttlMs: number, options: FencedOptions = {}): Promise<ReplyOf<"touch">> {
-    this.#warnOfDropped("touch", options);
     return this.#caller.change(() => fenced({ kind: "touch", key: bytesOf(key), ttlMs }, options), options);
   }
 
@@ -407,17 +359,10 @@ export class Client {
 
   /**
    * Permanently discards the history up to and including `revision`. Changes that a running backup still needs are
-   * discarded later.
+   * discarded later. Rejects with `bad_request` for a future revision.
    */
   async compact(revision: number, options: CompactOptions = {}): Promise<CompactReply> {
-    return this.#caller.change(
-      () => ({
-        kind: "compact",
-        revision: wholeNumber(revision, "revision"),
-        ...(options.force && { force: true }),
-      }),
-      options,
-    );
+    return compactHistory(this.#caller, revision, options);
   }
 
   /** Advances the store's revision to `to`, if it is lower, without changing any key. Values above 1 require the admin role. */
@@ -513,7 +458,7 @@ export class Client {
     return text(item);
   }
 
-  /** A key's value parsed as JSON; undefined if the key does not exist. The type is not validated. */
+  /** A key's value parsed as JSON; undefined if the key does not exist. See `json` for large numbers. The type is not validated. */
   async getJson<Value = unknown>(key: Bytes, options?: GetOptions): Promise<Value | undefined> {
     const item = { key: bytesOf(key), ...(await this.get(key, options)) };
     return json<Value>(item);
@@ -572,9 +517,9 @@ export class Client {
 
   /**
    * Reads one page of changes in a range, for a caller that tracks its own position. Rejects with `compacted` like
-   * `watch`, and with `cross_shard` if the range overlaps a sharded prefix. The second argument is ignored.
+   * `watch`, and with `cross_shard` if the range overlaps a sharded prefix.
    */
-  changes(options: ChangesOptions = {}, _onPart?: (part: ChangesPage) => void): Promise<ChangesPage> {
+  changes(options: ChangesOptions = {}): Promise<ChangesPage> {
     return changesPage(this.#caller, options);
   }
 
@@ -609,7 +554,6 @@ export class Client {
   /** Plans the restore of a key or range to an earlier state. Nothing changes until you iterate over the result's `apply`. */
   async restore(options: RestoreOptions): Promise<Restore> {
     validateOptions("option", options, PAST_NAMES.restore);
-    this.#warnOfDropped("restore", options);
     return Restore.of(this.#past, ownCopy({ ...options }));
   }
 

@@ -4,9 +4,8 @@ import { requireCipher } from "../system/io/ciphers.ts";
 import { readKeyFile, readKeyFileAgain } from "../system/io/key-file.ts";
 import { environmentVariable, openSystem } from "../system/io/open-system.ts";
 import { keysOf, parseToken, type Token } from "../system/io/principal-token.ts";
-import { warnOfCallbacks } from "../system/io/warn-caller.ts";
 import { withAccess } from "./arguments/access.ts";
-import { misuse, validateOptions } from "./arguments/misuse.ts";
+import { misuse, refuseCallbacks, validateOptions } from "./arguments/misuse.ts";
 import { CLIENT_NAMES } from "./arguments/option-names.ts";
 import { Client } from "./client.ts";
 import { HeldLease } from "./locks/held-lease.ts";
@@ -38,7 +37,6 @@ export { json, type MaybeWithValue, text, type WithValue } from "./text.ts";
 export type { CurrentWatch } from "./watches/current-watch.ts";
 export type { Watch } from "./watches/watch.ts";
 
-// `updateJson` finds its call site in the async stack trace, which a wrapper is not part of.
 for (const { prototype } of [
   Client,
   Operator,
@@ -50,7 +48,7 @@ for (const { prototype } of [
   CurrentWatch,
   Restore,
 ])
-  warnOfCallbacks(prototype, ["updateJson"]);
+  refuseCallbacks(prototype);
 
 /**
  * Opens a client with its own UDP socket. Endpoints are host names or IP addresses, and default to

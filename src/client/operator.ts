@@ -20,6 +20,7 @@ import { ownCopy } from "./arguments/own-copy.ts";
 import type { Caller } from "./calls/caller.ts";
 import { LEADER, nodeAt, type Target } from "./calls/target.ts";
 import type { ChangeOptions, CompactOptions, RequestOptions } from "./options.ts";
+import { compactHistory } from "./past/compact.ts";
 import {
   type AuditOptions,
   type AuditPage,
@@ -130,9 +131,7 @@ export class Operator {
 
   /** Like `Client.compact`, for this operator's group. Returns the highest compacted revision. */
   async compact(revision: number, options: CompactOptions = {}): Promise<number> {
-    const make = () =>
-      ({ kind: "compact", revision, ...(options.force && { force: options.force }) }) as const;
-    return (await this.#caller.change(make, options)).compacted;
+    return (await compactHistory(this.#caller, revision, options)).compacted;
   }
 
   /** Returns the size of the group's history on a node, and why it is retained. Undefined for nodes before 0.7.0. */

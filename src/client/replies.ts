@@ -165,8 +165,12 @@ export interface Difference {
   readonly revision: number;
   readonly time: Date | undefined;
   readonly author: ChangeAuthor | undefined;
-  /** The remaining TTL of `before`, if the record source provided one. */
+  /** The remaining TTL of `before`, if it had one. From the history, it counts from now, and is 0 once it has passed. */
   readonly timeLeftMs?: number;
+  /** Set if the history shows that `before` had no TTL. */
+  readonly hadNoTtl?: true;
+  /** Set if `before` had a TTL in the history, and `after` was written with one. */
+  readonly hasTtl?: true;
 }
 
 /** The restore action for a differing key. */
@@ -220,7 +224,7 @@ export interface LeasesPage extends Answered, FreshAnswer {
 }
 
 export interface LeaseReply extends Answered, FreshAnswer {
-  /** Includes the first 1,000 attached keys. Undefined if the lease does not exist. */
+  /** Includes the attached keys. Undefined if the lease does not exist. */
   readonly lease: LeaseItem | undefined;
 }
 

@@ -1,5 +1,6 @@
 // These are functions rather than methods, so that replies remain plain, comparable and serializable objects.
 
+import { parseExactJson, stringifyExactJson } from "../core/base/text/exact-json.ts";
 import { misuse } from "./arguments/misuse.ts";
 
 /** A key or value, or anything that has a value: a record, an item of a range, a put, a lock's holder. */
@@ -32,6 +33,7 @@ export function text(source: MaybeWithValue): string | undefined {
 
 /**
  * Parses the value as JSON, or returns undefined if the key has none. Throws `bad_request` if the value is not JSON.
+ * No number is rounded: an integer that a number cannot hold becomes a bigint, and such a fraction throws `bad_request`.
  * `Value` is not validated at runtime.
  */
 export function json<Value = unknown>(source: WithValue): Value;
@@ -40,10 +42,12 @@ export function json(source: MaybeWithValue): unknown {
   // Some editors begin a file with a byte order mark.
   const written = text(source)?.replace(/^\uFEFF/, "");
   try {
-    return written === undefined ? undefined : JSON.parse(written);
-  } catch {
-    // biome-ignore lint/style/useErrorCause: the parser's message would quote the value, which may be a secret.
-    throw misuse(`${nameOf(source)} is not JSON; read it as text`);
+    return written === undefined ? undefined : parseExactJson(written);
+  } catch (error) {
+    const problem =
+      error instanceof RangeError ? `cannot be parsed exactly: ${error.message}` : "is not JSON";
+    // The parser's own message would quote the value, which may be a secret.
+    throw misuse(`${nameOf(source)} ${problem}; read it as text`);
   }
 }
 
@@ -63,9 +67,9 @@ export type JsonCheck<Tag> = unknown extends Tag
     : unknown;
 
 /** Throws `bad_request` for values that JSON cannot represent. */
-export function jsonTextOf(value: unknown, replacer?: (name: string, part: unknown) => unknown): string {
+export function jsonTextOf(value: unknown): string {
   try {
-    const written: string | undefined = JSON.stringify(value, replacer);
+    const written = stringifyExactJson(value);
     if (written !== undefined) return written;
   } catch (error) {
     throw misuse(`the value cannot be written as JSON: ${error}`);

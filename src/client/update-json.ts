@@ -1,13 +1,13 @@
 import { hasCode, KvdError } from "../core/base/errors.ts";
 import { pause } from "../core/calls/pause.ts";
 import { Deadline } from "./arguments/deadline.ts";
-import { hasRoundedInteger, lossOf } from "./arguments/lossy-json.ts";
 import { misuse, type Names, validateOptions } from "./arguments/misuse.ts";
+import { refuseDroppedSafeguard } from "./arguments/safeguards.ts";
 import { backOffMs } from "./calls/call.ts";
 import type { ClientSystem } from "./calls/links.ts";
 import type { GetOptions, PutOptions, UpdateOptions } from "./options.ts";
 import type { GetReply } from "./replies.ts";
-import { json, jsonTextOf, text } from "./text.ts";
+import { json, jsonTextOf } from "./text.ts";
 import type { UpdateQueue } from "./update-queue.ts";
 
 export type Update<Value> = (current: Value | undefined) => Value | PromiseLike<Value>;
@@ -17,7 +17,6 @@ interface UpdateSource {
     get(key: Uint8Array, options: GetOptions): Promise<GetReply>;
     put(key: Uint8Array, value: string, options: PutOptions): Promise<unknown>;
   };
-  readonly warn: (message: string) => void;
   readonly queue: UpdateQueue;
   readonly seams: Pick<ClientSystem, "clock" | "timers" | "random">;
 }
@@ -35,12 +34,13 @@ const NOT_UPDATED = "the document was not updated";
 
 /** A compare-and-swap loop. It retries only conflicts, because a write that timed out may have been applied. */
 export async function updateJson<Value>(
-  { client, queue, seams, warn }: UpdateSource,
+  { client, queue, seams }: UpdateSource,
   key: Uint8Array,
   update: Update<Value>,
   options: UpdateOptions,
 ): Promise<Value> {
   validateOptions("option", options, NAMES);
+  refuseDroppedSafeguard(options);
   if (typeof update !== "function") throw misuse("updateJson takes a function that returns the new value");
   const deadline = new Deadline(options, seams);
   const expired = new Promise<void>((resolve) => deadline.signal.addEventListener("abort", () => resolve()));
@@ -63,9 +63,7 @@ export async function updateJson<Value>(
         const callback = async () => beforeDeadline(update(json<Value>(item)));
         const value = await (turn?.runCallback(limitMs(callbackMs), callback) ?? callback());
         callbackMs = seams.clock.nowMs() - startMs;
-        const written = jsonTextOf(value, rejectLossy);
-        if (hasRoundedInteger(text(item) ?? "", written))
-          warn("an integer above 2^53 was rounded; store it as a string, or use modify() with json-merge");
+        const written = jsonTextOf(value);
         turn ??= queue.tryJoin(key, limitMs(callbackMs));
         if (turn === undefined) continue;
         const write = {
@@ -104,10 +102,4 @@ async function isApplied(write: Promise<unknown>): Promise<boolean> {
     if (hasCode(error, "condition_failed")) return false;
     throw error;
   }
-}
-
-function rejectLossy(_name: string, part: unknown): unknown {
-  const loss = lossOf(part);
-  if (loss !== undefined) throw new TypeError(loss);
-  return part;
 }

@@ -14,5 +14,5 @@ t.test("what cannot be converted is refused by its key, without its content", as
   t.throws(() => json(new Uint8Array(0)), /not JSON/);
   t.throws(() => text(Uint8Array.of(255)), /UTF-8/);
   t.throws(() => text(Promise.resolve() as never), /await/);
-  for (const value of [undefined, 1n]) t.throws(() => jsonTextOf(value), /cannot be written as JSON/);
+  for (const value of [undefined, NaN]) t.throws(() => jsonTextOf(value), /cannot be written as JSON/);
 });

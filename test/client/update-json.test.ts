@@ -54,18 +54,18 @@ t.test("a timeout during a request is not reported as the caller's abort", async
   t.notMatch(errors.join(), /aborted/);
 });
 
-t.test("only the compiler rejects what putJson would store as {}", async (t) => {
+t.test("the compiler and putJson both reject what it would store as {}", async (t) => {
   const generic = <Value>(value: Value) => client.putJson("typed", value);
   await ended(generic(1));
   await ended(client.putJson("typed", JSON.parse("1")));
   await ended(client.putJson("typed", { at: new Date(0), bytes: Buffer.of(1), list: ["a", null] }));
   // @ts-expect-error
-  await ended(client.putJson("typed", { user: { tags: new Set([1]) }, id: 1 }));
+  await t.rejects(client.putJson("typed", { user: { tags: new Set([1]) }, id: 1 }), /JSON has no/);
   // @ts-expect-error
-  await ended(client.putJson("typed", [Promise.resolve(1)]));
+  await t.rejects(client.putJson("typed", [Promise.resolve(1)]), /JSON has no/);
   // @ts-expect-error
-  await ended(client.putJson("typed", new Map()));
-  t.equal(await ended(client.getText("typed")), "{}");
+  await t.rejects(client.putJson("typed", new Map()), /JSON has no/);
+  t.match(await ended(client.getJson("typed")), { list: ["a", null] });
 });
 
 t.test("a key that expires during an update is created again without a TTL", async (t) => {

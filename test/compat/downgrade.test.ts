@@ -4,7 +4,13 @@
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import t from "tap";
-import { CLUSTER_0_5, CLUSTER_0_6, CLUSTER_LATEST } from "../../src/core/base/cluster-version.ts";
+import { txnOperation } from "../../src/client/arguments/txn.ts";
+import {
+  CLUSTER_0_5,
+  CLUSTER_0_6,
+  CLUSTER_0_12,
+  CLUSTER_LATEST,
+} from "../../src/core/base/cluster-version.ts";
 import { ballot, nodeId } from "../../src/core/base/ids.ts";
 import type { BackupProgress } from "../../src/core/kv/backup-holds.ts";
 import type { Operation } from "../../src/core/kv/command.ts";
@@ -87,6 +93,16 @@ t.test("anything unknown to 0.6.0 is a skippable hint or requires a finished upg
     message: /kvadm upgrade/,
   });
   t.equal(admissionRefusal(asked, { ...UNFINISHED, clusterVersion: CLUSTER_LATEST }), undefined);
+});
+
+t.test("a numeric comparison requires a finished upgrade, and equality does not", async (t) => {
+  const refusal = (is: "<" | "=", clusterVersion: Load["clusterVersion"]) =>
+    admissionRefusal(command(txnOperation({ if: [{ key: "a", is, value: 5 }] }), { sequence: 1 }), {
+      ...UNFINISHED,
+      clusterVersion,
+    });
+  t.match(refusal("<", CLUSTER_0_12), { message: /kvadm upgrade/ });
+  t.same([refusal("=", CLUSTER_0_12), refusal("<", CLUSTER_LATEST)], [undefined, undefined]);
 });
 
 t.test("0.8.0 knows every kind of command and row", async (t) => {

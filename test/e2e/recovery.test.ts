@@ -7,7 +7,9 @@ import { KVCLI } from "../../src/cli/kvcli.ts";
 import { wordsOf } from "../../src/cli/shared/words/words.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
+import { revisionIn } from "../../src/client/past/revisions.ts";
 import { present } from "../../src/core/base/assert.ts";
+import { ROOT_GROUP } from "../../src/core/base/ids.ts";
 import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
 import { pause } from "../../src/system/io/system-timers.ts";
 import { startCluster } from "../framework/clusters/test-cluster.ts";
@@ -52,9 +54,9 @@ async function fill(prefix: string): Promise<void> {
     await admin.putAll(keys.map((key) => [key, createHash("sha256").update(key).digest()]));
   }
   const { map } = await admin.shards.view();
-  await admin.compact(Number.MAX_SAFE_INTEGER, { force: true });
-  for (const { id } of map.groups)
-    await admin.shards.operator(id).compact(Number.MAX_SAFE_INTEGER, { force: true });
+  const revisions = await admin.revisions();
+  for (const { id } of [{ id: ROOT_GROUP }, ...map.groups])
+    await admin.shards.operator(id).compact(revisionIn(revisions, id), { force: true });
 }
 
 async function digestOf(client: Client, prefix: string): Promise<string> {

@@ -114,6 +114,24 @@ export function verifierOf(verifier: Uint8Array): Uint8Array {
   throw misuse(`a verifier must be a Uint8Array; got ${shown(verifier)}`);
 }
 
+/**
+ * Makes a class's methods throw `bad_request` for a function after their required arguments. Other libraries take a
+ * callback there, and JavaScript would drop it in silence. Wrapping covers every method, and leaves its signature alone.
+ */
+export function refuseCallbacks(prototype: object): void {
+  for (const [name, { value: method }] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {
+    if (typeof method !== "function" || name === "constructor") continue;
+    const required = method.length;
+    function checked(this: unknown, ...args: unknown[]): unknown {
+      if (args.length > required && typeof args.at(-1) === "function")
+        throw misuse(`${name}() takes no callback; use its result, with await or for await`);
+      return method.apply(this, args);
+    }
+    Object.defineProperties(checked, { name: { value: name }, length: { value: required } });
+    Object.defineProperty(prototype, name, { value: checked });
+  }
+}
+
 /** The error for a call that is invalid, or that its node cannot serve. Nothing has changed. */
 export function misuse(message: string): KvdError {
   return new KvdError(failure("bad_request", "not_applied", message));

@@ -4,6 +4,7 @@ import type { Bytes, LifetimeOptions, ModifyOptions, PutOptions, WriteOptions } 
 import { bytesOf } from "./key-bytes.ts";
 import { misuse, objectOf, shown, validateOptions, wholeNumber } from "./misuse.ts";
 import { LIFETIME_NAMES } from "./option-names.ts";
+import { refuseDroppedSafeguard } from "./safeguards.ts";
 
 /**
  * A server-side update of a value. Numbers are signed 64-bit integers, stored as decimal text; a `number` must be
@@ -39,7 +40,6 @@ export function deleteOperation(key: Bytes, options: WriteOptions): OperationOf<
 
 export function putAllOperation(
   entries: Iterable<readonly [Bytes, Bytes, LifetimeOptions?]>,
-  onLifetime?: (lifetime: LifetimeOptions | undefined) => void,
 ): OperationOf<"put-all"> {
   // JavaScript callers can pass anything.
   if (typeof (entries as Partial<typeof entries> | null)?.[Symbol.iterator] !== "function")
@@ -47,7 +47,6 @@ export function putAllOperation(
   const made = Array.from(entries, (entry) => {
     if (!Array.isArray(entry)) throw misuse(`an entry must be [key, value]; got ${shown(entry)}`);
     const [key, value, lifetime = {}] = entry;
-    onLifetime?.(entry[2]);
     return { key: bytesOf(key), value: bytesOf(value), ...onlyLifetime(lifetime) };
   });
   return { kind: "put-all", entries: made };
@@ -69,6 +68,7 @@ export function modifyOperation(
 
 function onlyLifetime(lifetime: LifetimeOptions): { readonly lifetime?: Lifetime } {
   validateOptions("part of a lifetime", lifetime, LIFETIME_NAMES);
+  refuseDroppedSafeguard(lifetime);
   return lifetimeOf(lifetime);
 }
 
@@ -107,6 +107,7 @@ export function changeOf(modification: Modification): Change {
   objectOf(modification, "a modification");
   const names = modification.op === "cas" ? CAS : WITH_ARGUMENT;
   validateOptions("part of a modification", modification, names);
+  refuseDroppedSafeguard(modification);
   switch (modification.op) {
     case "incr":
       return { kind: "incr", argument: decimalOf(modification.argument ?? 1n) };
@@ -128,7 +129,8 @@ export function changeOf(modification: Modification): Change {
   }
 }
 
-function decimalOf(number: bigint | number): Uint8Array {
+/** Throws `bad_request` unless the argument is an exact integer. */
+export function decimalOf(number: bigint | number): Uint8Array {
   if (typeof number !== "number" && typeof number !== "bigint")
     throw misuse(`the argument is of type ${typeof number}; pass a number or a bigint`);
   if (typeof number === "number" && !Number.isSafeInteger(number)) {

@@ -36,6 +36,7 @@ import type {
   WriteOptions,
 } from "../options.ts";
 import { isBytes, misuse, type Names, objectOf, type Rule, validateOptions, wholeNumber } from "./misuse.ts";
+import { refuseDroppedSafeguard } from "./safeguards.ts";
 
 /** Options that every request takes. */
 export const REQUEST_NAMES: Names<RequestOptions> = {
@@ -192,6 +193,8 @@ export const CHANGE_NAMES: { readonly [Kind in Operation["kind"]]?: Readonly<Rec
 export function validateChangeOptions(options: ChangeOptions, kind: Operation["kind"]): void {
   const common = "fence" in declarationOf({ kind }).options ? FENCED : CHANGE;
   validateOptions("option", options, CHANGE_NAMES[kind] ?? common);
+  // The id of a new lease is a wish, and protects nothing.
+  if (kind !== "lease-grant") refuseDroppedSafeguard(options);
   const { requestId, identity } = options;
   if (requestId !== undefined && identity !== undefined)
     throw misuse("requestId and identity are mutually exclusive");

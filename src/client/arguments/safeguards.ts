@@ -1,4 +1,4 @@
-import type { TxnRequest } from "./txn.ts";
+import { misuse } from "./misuse.ts";
 
 /** Options that protect a write in the same way, so that one of them is enough. */
 interface Safeguard {
@@ -10,48 +10,37 @@ interface Safeguard {
 const SAFEGUARDS: readonly Safeguard[] = [
   {
     names: ["ifRevision", "ifValue", "ifAbsent"],
-    effect: "the write is unconditional",
-    fix: "For a key that may be absent, pass { ifRevision: record?.modRevision ?? 0 }",
+    effect: "make the write unconditional",
+    fix: "Pass a condition such as { ifRevision: record?.modRevision ?? 0 }",
   },
-  { names: ["if"], effect: "the transaction is unconditional", fix: "Pass an array of compares" },
-  { names: ["fence"], effect: "no lock protects the write", fix: "Pass lock.fence" },
+  { names: ["if"], effect: "make the transaction unconditional", fix: "Pass an array of compares" },
+  { names: ["fence"], effect: "write without the lock", fix: "Pass lock.fence" },
   {
     names: ["leaseId", "ttlMs", "keepTtl", "keepLease"],
-    effect: "the key may never expire",
+    effect: "make the key permanent",
     fix: "Pass a TTL, or the leaseId that grantLease returns",
   },
-  { names: ["expectedCount", "limit"], effect: "any number of keys may be deleted", fix: "Pass a count" },
-  { names: ["start", "prefix", "key"], effect: "the range has no lower bound", fix: "Pass a key" },
-  { names: ["end", "prefix", "key"], effect: "the range has no upper bound", fix: "Pass a key" },
-  { names: ["seen"], effect: "newer changes may be overwritten", fix: "Pass the revision of the plan" },
-  { names: ["only"], effect: "all changes are undone", fix: "Pass the revisions to undo" },
-  { names: ["keepNew"], effect: "new keys are deleted", fix: "Pass true or false" },
+  { names: ["expectedCount", "limit"], effect: "delete any number of keys", fix: "Pass a count" },
+  { names: ["prefix", "start", "end", "key"], effect: "apply to every key", fix: "Pass a prefix" },
+  { names: ["start", "prefix", "key"], effect: "start at the first key of the store", fix: "Pass a key" },
+  { names: ["end", "prefix", "key"], effect: "run to the end of the store", fix: "Pass a key" },
+  { names: ["argument"], effect: "use the default", fix: "Pass a value" },
+  { names: ["seen"], effect: "overwrite newer changes", fix: "Pass the revision of the plan" },
+  { names: ["only"], effect: "undo all changes", fix: "Pass the revisions to undo" },
+  { names: ["keepNew"], effect: "delete new keys", fix: "Pass true or false" },
 ];
 
 /**
- * Describes each safeguard that is named without a value. That usually comes from an absent record or a misspelled
- * property. It cannot be an error, because applications also pass optional conditions this way.
+ * Throws `bad_request` for a safeguard that is named without a value. That usually comes from an absent record or a
+ * misspelled property, and the write would go ahead unprotected.
  */
-export function droppedSafeguards(options: unknown): readonly string[] {
-  if (typeof options !== "object" || options === null) return [];
+export function refuseDroppedSafeguard(options: object): void {
   const given = options as Readonly<Record<string, unknown>>;
-  const warnings: string[] = [];
   for (const { names, effect, fix } of SAFEGUARDS) {
     const dropped = names.find((name) => name in given && (given[name] ?? undefined) === undefined);
     if (dropped !== undefined && names.every((name) => (given[name] ?? false) === false))
-      warnings.push(
-        `${dropped} is ${given[dropped]}, so ${effect}. ${fix}. If this is intended, omit ${dropped}.`,
+      throw misuse(
+        `${dropped} is ${given[dropped]}, which would ${effect}. ${fix}, or omit ${dropped} if you intend that`,
       );
   }
-  return warnings;
-}
-
-/** The parts of a validated transaction that can have safeguards. */
-export function guardedParts(request: TxnRequest): readonly unknown[] {
-  const parts = [...(request.do ?? []), ...(request.else ?? [])].flatMap((step) => {
-    if ("txn" in step && step.txn) return guardedParts(step.txn);
-    if ("deleteRange" in step && step.deleteRange) return [step.deleteRange];
-    return "range" in step && step.range ? [] : [step];
-  });
-  return [request, ...parts];
 }

@@ -2,6 +2,7 @@ import { assert } from "../../core/base/assert.ts";
 import { prefixEnd } from "../../core/base/bytes.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import { TXN_DEPTH_MAX } from "../../core/base/limits.ts";
+import { parseDecimal } from "../../core/kv/arguments/decimal.ts";
 import { invalidWideIdReason } from "../../core/kv/arguments/invalid-reasons.ts";
 import type {
   Choice,
@@ -17,17 +18,19 @@ import { NESTED_TOO_DEEPLY } from "../../core/kv/operations/txn/invalid-txn-reas
 import type { Bytes, IntervalOptions, LifetimeOptions } from "../options.ts";
 import { bytesOf, intervalOf } from "./key-bytes.ts";
 import { listOf, misuse, type Names, objectOf, shown, validateOptions, wholeNumber } from "./misuse.ts";
-import { changeOf, lifetimeOf, type Modification, newTtlOf } from "./operations.ts";
+import { changeOf, decimalOf, lifetimeOf, type Modification, newTtlOf } from "./operations.ts";
+import { refuseDroppedSafeguard } from "./safeguards.ts";
 
 /**
  * A condition on one key, or on every key of a range. `is` defaults to `=`, and `revision` is that of the last change.
  * For an absent key all numbers are 0, and a value compare holds only with `!=`. An empty range counts as one absent key.
+ * With `<` and `>`, a `value` that is a number compares numerically, and the key must hold an integer. Text compares as bytes.
  */
 export type TxnCompare = ({ readonly key: Bytes } | { readonly range: IntervalOptions }) & TxnTest;
 
 export type TxnTest =
   | { readonly exists: boolean }
-  | { readonly value: Bytes; readonly is?: Relation }
+  | { readonly value: Bytes | number | bigint; readonly is?: Relation }
   | { readonly version: number; readonly is?: Relation }
   | { readonly revision: number; readonly is?: Relation }
   | { readonly createRevision: number; readonly is?: Relation }
@@ -120,6 +123,7 @@ export function txnOperation(request: TxnRequest): OperationOf<"txn"> {
 function choiceOf(request: TxnRequest, depth: number): Choice {
   if (depth > TXN_DEPTH_MAX) throw new KvdError(NESTED_TOO_DEEPLY);
   validateOptions("part of a transaction", request, REQUEST);
+  refuseDroppedSafeguard(request);
   return {
     compares: listOf(request.if ?? [], "if").map(compareOf),
     steps: listOf(request.do ?? [], "do").map((step) => stepOf(step, depth)),
@@ -146,7 +150,7 @@ interface CompareParts extends Partial<LeaseIds> {
   readonly key?: Bytes;
   readonly range?: IntervalOptions;
   readonly exists?: boolean;
-  readonly value?: Bytes;
+  readonly value?: Bytes | number | bigint;
   readonly version?: number;
   readonly revision?: number;
   readonly createRevision?: number;
@@ -162,7 +166,8 @@ function compareOf(compare: CompareParts): Compare {
   return { range: rangeOf(range), ...testOf(compare) };
 }
 
-function testOf(compare: CompareParts): RecordTest {
+/** What a compare tests, without its keys. Throws `bad_request` if it is malformed. */
+export function testOf(compare: CompareParts): RecordTest {
   const { exists, value, version, revision, createRevision, leaseId, is: relation = "=" } = compare;
   if (!RELATIONS.includes(relation))
     throw misuse(`a compare's 'is' is ${shown(relation)}; expected one of ${RELATIONS.join(" ")}`);
@@ -170,6 +175,7 @@ function testOf(compare: CompareParts): RecordTest {
     if (compare.is !== undefined) throw misuse("a compare cannot have both 'exists' and 'is'");
     return { target: "exists", exists };
   }
+  if (typeof value === "number" || typeof value === "bigint") return integerTest(value, relation);
   if (value !== undefined) return { target: "value", relation, value: bytesOf(value) };
   if (version !== undefined) return { target: "version", relation, number: wholeNumber(version, "version") };
   if (revision !== undefined)
@@ -181,6 +187,13 @@ function testOf(compare: CompareParts): RecordTest {
   }
   assert(createRevision !== undefined, "one of a compare's targets is named");
   return { target: "create-revision", relation, number: wholeNumber(createRevision, "createRevision") };
+}
+
+/** An integer has one decimal form, so equality needs no parsing, and works with any value. */
+function integerTest(number: number | bigint, relation: Relation): RecordTest {
+  const value = decimalOf(number);
+  if (parseDecimal(value) === undefined) throw misuse(`${number} is not a signed 64-bit integer`);
+  return { target: relation === "<" || relation === ">" ? "integer" : "value", relation, value };
 }
 
 interface StepParts extends LifetimeOptions {
@@ -207,6 +220,7 @@ interface StepParts extends LifetimeOptions {
 function stepOf(step: StepParts, depth: number): TxnStep {
   const word = oneOf(step, WORD, "an operation of a transaction");
   validateOptions(`part of a ${word}`, step, STEPS[word]);
+  if (word === "put" || word === "modify") refuseDroppedSafeguard(step);
   const { put, modify, get, deletePrefix, deleteRange, previous = false } = step;
   if (get !== undefined) return { kind: "get", key: bytesOf(get) };
   if (step.txn !== undefined) return { kind: "txn", ...choiceOf(step.txn, depth + 1) };
@@ -219,6 +233,7 @@ function stepOf(step: StepParts, depth: number): TxnStep {
     validateOptions("part of a deleteRange", deleteRange, INTERVAL);
     if (deleteRange.start === undefined && deleteRange.end === undefined)
       throw misuse("no range specified; pass a start or an end (deletePrefix '' matches every key)");
+    refuseDroppedSafeguard(deleteRange);
     return { kind: "delete-range", ...intervalOf(deleteRange) };
   }
   if (put !== undefined) return putStep(bytesOf(put), step);

@@ -72,8 +72,6 @@ export interface ClientSystem {
   readonly crypto: Crypto;
   /** BOUNDS by default. */
   readonly bounds?: Bounds | undefined;
-  /** Warns of a likely mistake in the code that is calling `method`. */
-  readonly warnCaller?: (message: string, method: (...args: never[]) => unknown, code: string) => void;
   /** Absent where hosts are IP addresses only. */
   readonly lookup?: Lookup;
   /** The key for an encrypted cluster. Without it the links are unencrypted. */

@@ -1,5 +1,6 @@
 import { failure, KvdError } from "../../core/base/errors.ts";
 import { LEASES_PAGE_MAX } from "../../core/base/limits.ts";
+import { allKeysOf } from "../../core/calls/lease-keys.ts";
 import type { Question } from "../../core/calls/question.ts";
 import { leaseOwner, mayRead, type Rights } from "../../core/kv/access/rights.ts";
 import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts";
@@ -83,19 +84,33 @@ export class Leases {
     });
   }
 
+  /** The lease with all its keys. */
   async one(leaseId: number, options: ReadOptions): Promise<LeaseReply> {
-    const page = await this.#page(options, {
-      from: wholeNumber(leaseId, "a lease's id"),
-      limit: 1,
-      keysMax: LEASES_PAGE_MAX,
-    });
-    const { leases, more, ...answered } = page;
-    const found = leases.find(({ id }) => id === leaseId);
+    const { lease, ...answered } = await this.#find(leaseId, options, { keysMax: LEASES_PAGE_MAX });
+    if (lease === undefined) return { ...answered, lease };
+    const keys = await allKeysOf(
+      lease,
+      async (keysAfter) =>
+        (await this.#find(leaseId, options, { keysMax: LEASES_PAGE_MAX, keysAfter })).lease,
+    );
     const rights = this.#rights;
-    if (found === undefined || rights === undefined) return { ...answered, lease: found };
-    const owner = leaseOwner(rights, false);
-    if (owner !== undefined && found.owner !== owner) return { ...answered, lease: undefined };
-    return { ...answered, lease: { ...found, keys: found.keys.filter((key) => mayRead(rights, key)) } };
+    return { ...answered, lease: { ...lease, keys: keys.filter((key) => !rights || mayRead(rights, key)) } };
+  }
+
+  async exists(leaseId: number, options: ReadOptions): Promise<boolean> {
+    return (await this.#find(leaseId, options, { keysMax: 0 })).lease !== undefined;
+  }
+
+  async #find(
+    leaseId: number,
+    options: ReadOptions,
+    keys: Pick<Question<"leases">, "keysMax" | "keysAfter">,
+  ): Promise<LeaseReply> {
+    const from = wholeNumber(leaseId, "a lease's id");
+    const { leases, more: _, ...answered } = await this.#page(options, { from, limit: 1, ...keys });
+    const owner = this.#rights && leaseOwner(this.#rights, false);
+    const lease = leases.find((one) => one.id === from && (owner === undefined || one.owner === owner));
+    return { ...answered, lease };
   }
 
   async #page(options: ReadOptions, page: Omit<Question<"leases">, "kind">): Promise<LeasesPage> {

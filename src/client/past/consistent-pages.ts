@@ -109,7 +109,7 @@ async function* spreadPages(client: Source, options: RangeOptions, first: RangeP
   yield await withTimesLeft(client, { ...first, items, more: false }, options, revisions);
 }
 
-/** The history has no TTLs, so each key of a past page gets its current one, or 0 if it has expired since. */
+/** Each key of a past page gets its current TTL, or the rest of its own if it has been deleted since. */
 async function withTimesLeft(
   client: Source,
   page: RangePage,
@@ -123,8 +123,9 @@ async function withTimesLeft(
   for await (const { key, timeLeftMs } of client.scan({ ...options, ...keys }))
     timesLeft.set(keyText(key), timeLeftMs);
   if (page.items.some(({ key }) => !timesLeft.has(keyText(key))))
-    for await (const { key, author } of await client.diff({ ...keys, ...requestOptionsOf(options), from }))
-      if (author?.kind === "expiry") timesLeft.set(keyText(key), 0);
+    for await (const change of await client.diff({ ...keys, ...requestOptionsOf(options), from }))
+      if (change.kind === "deleted")
+        timesLeft.set(keyText(change.key), change.author?.kind === "expiry" ? 0 : change.timeLeftMs);
   const timed = (item: RangeItem): RangeItem => {
     const timeLeftMs = timesLeft.get(keyText(item.key));
     return timeLeftMs === undefined ? item : { ...item, timeLeftMs };

@@ -84,7 +84,7 @@ export class Diff implements AsyncIterable<Difference> {
       return yield* against(inOrder(from(), interval), this.#changes(0, { keysOnly: false }), isAlike);
     for await (const change of this.#changes(from, { keysOnly }))
       if (change.previous !== undefined || change.record !== undefined)
-        yield differenceOf(change.key, change.previous, change);
+        yield { ...differenceOf(change.key, change.previous, change), ...ttlOf(change) };
   }
 
   /** Internal: the records of the later state, in key order. */
@@ -163,6 +163,14 @@ async function* against(
   }
   for (; change; change = (await changes.next()).value)
     if (change.record !== undefined) yield differenceOf(change.key, undefined, change);
+}
+
+function ttlOf(change: EventItem): Pick<Difference, "timeLeftMs" | "hadNoTtl" | "hasTtl"> {
+  const { previousLeftMs, timeLeftMs, record } = change;
+  if (previousLeftMs === undefined) return {};
+  if (!Number.isFinite(previousLeftMs)) return { hadNoTtl: true };
+  const hasTtl = timeLeftMs !== undefined && record?.leaseId === 0;
+  return { timeLeftMs: previousLeftMs, ...(hasTtl && { hasTtl }) };
 }
 
 function differenceOf(

@@ -10,6 +10,7 @@ import type { RangeItem } from "../../core/wire/reply-messages.ts";
 import { requestOptionsOf } from "../arguments/deadline.ts";
 import { misuse } from "../arguments/misuse.ts";
 import { wallMsOf } from "../arguments/past.ts";
+import { refuseDroppedSafeguard } from "../arguments/safeguards.ts";
 import { type TxnDo, txnOperation } from "../arguments/txn.ts";
 import type { Leases } from "../locks/leases.ts";
 import type { PutOptions, RangeOptions, RestoreOptions, Revisions } from "../options.ts";
@@ -30,7 +31,7 @@ const LEASES_MAX = 10_000;
 const TTL_TOLERANCE_MS = 60_000;
 
 export interface RestoreSource extends PastSource {
-  readonly leases: Pick<Leases, "one">;
+  readonly leases: Pick<Leases, "exists">;
   scan(options: RangeOptions): AsyncIterator<RangeItem, void>;
 }
 
@@ -76,11 +77,11 @@ export class Restore {
   /** Pins both states without changing anything. */
   static async of(source: RestoreSource, options: RestoreOptions): Promise<Restore> {
     const { seen, keepNew: _keepNew, ifAbsent: _ifAbsent, ttlMs: _ttlMs, ...compared } = options;
-    // An accidentally undefined option must not change every key.
     if ((options.key ?? options.prefix ?? options.start ?? options.end) === undefined)
       throw misuse(
         "no keys specified; pass a key, a prefix, a start or an end (the prefix '' matches every key)",
       );
+    refuseDroppedSafeguard(options);
     const diff = await Diff.of(source, { ...compared, ...(seen !== undefined && { to: seen }) });
     return new Restore(source, diff, options);
   }
@@ -146,21 +147,25 @@ export class Restore {
     return this.#only.has(ownerOf(this.#source.caller.map, key), revision);
   }
 
-  #reasonToLeave({ key, before, after, author, timeLeftMs }: Difference): LeaveReason | undefined {
-    const { ifAbsent, keepNew, only } = this.#options;
+  #reasonToLeave(difference: Difference): LeaveReason | undefined {
+    const { key, before, after, author, timeLeftMs, hadNoTtl, hasTtl } = difference;
+    const { ifAbsent, keepNew, only, ttlMs } = this.#options;
+    const isOver = this.from !== undefined && timeLeftMs === 0;
     if (after === undefined) {
       // The lease's owner would hold the lock without knowing it, and so never release it.
       if (before !== undefined && before.leaseId === leaseInKey(key)) return "lease_ended";
-      // The history does not record the key's TTL, so the restored key would never expire.
-      const hasTimeLeft = this.from === undefined && this.#stillLeftMs(timeLeftMs) > 0;
-      return author?.kind === "expiry" && !hasTimeLeft ? "expired" : undefined;
+      if (author?.kind !== "expiry") return isOver && ttlMs === undefined ? "expired" : undefined;
+      // A later TTL has removed the key. The record is restored only if it would have outlived that.
+      const leftMs = this.from === undefined ? this.#stillLeftMs(timeLeftMs) : (timeLeftMs ?? 0);
+      return hadNoTtl || leftMs > 0 ? undefined : "expired";
     }
     if (ifAbsent || (keepNew && before === undefined)) return "kept";
     // Never restore a lost lock, because it may have a new holder.
     if (isOverwrittenLock(key, after) && before?.leaseId === leaseInKey(key)) return "lease_ended";
     // The key may be a held lock, unless the caller explicitly selected the change that attached the lease.
     const isLeased = after.leaseId !== 0 && after.leaseId !== before?.leaseId;
-    return isLeased && only === undefined ? "leased" : undefined;
+    if (isLeased && only === undefined) return "leased";
+    return isOver && !hasTtl ? "expired" : undefined;
   }
 
   /** A TTL can change while the value does not. Only current reads return TTLs, so one runs alongside the diff. */
@@ -189,7 +194,7 @@ export class Restore {
   async #lives(leaseId: number): Promise<boolean> {
     const lives =
       this.#livingLeases.get(leaseId) ??
-      (await this.#source.leases.one(leaseId, requestOptionsOf(this.#options))).lease !== undefined;
+      (await this.#source.leases.exists(leaseId, requestOptionsOf(this.#options)));
     if (this.#livingLeases.size >= LEASES_MAX) this.#livingLeases.clear();
     this.#livingLeases.set(leaseId, lives);
     return lives;
@@ -260,15 +265,16 @@ function guardedWrite(difference: Difference, options: RestoreOptions): TxnDo {
   return { txn: { if: [{ key, revision: after?.modRevision ?? 0 }], do: [write] } };
 }
 
-/** A record source includes TTLs. The history does not, so existing keys keep their current TTL. */
 function lifetimeOf(
-  { before, after, timeLeftMs }: Difference,
+  { before, after, timeLeftMs, hadNoTtl, hasTtl }: Difference,
   options: RestoreOptions,
 ): Pick<PutOptions, "leaseId" | "ttlMs" | "keepTtl"> {
   if (before?.leaseId) return { leaseId: before.leaseId };
   if (after === undefined && options.ttlMs !== undefined) return { ttlMs: options.ttlMs };
-  if (timeLeftMs !== undefined) return { ttlMs: Math.max(TTL_MS_MIN, Math.ceil(timeLeftMs)) };
-  return typeof options.from === "function" || after?.leaseId ? {} : { keepTtl: true };
+  const isFromHistory = typeof options.from !== "function";
+  // A key that is renewed by writing it has outlived the TTL of each earlier value.
+  if (timeLeftMs !== undefined && !hasTtl) return { ttlMs: Math.max(TTL_MS_MIN, Math.ceil(timeLeftMs)) };
+  return !isFromHistory || hadNoTtl || after?.leaseId ? {} : { keepTtl: true };
 }
 
 /** Drops the request id, because only a new restore can continue. */

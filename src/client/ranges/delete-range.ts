@@ -8,6 +8,7 @@ import { fenced } from "../arguments/fence.ts";
 import { intervalOf } from "../arguments/key-bytes.ts";
 import { misuse, shown, validateOptions, wholeNumber } from "../arguments/misuse.ts";
 import { DELETE_RANGE_NAMES } from "../arguments/option-names.ts";
+import { refuseDroppedSafeguard } from "../arguments/safeguards.ts";
 import type { Caller } from "../calls/caller.ts";
 import type { ChangeOptions, DeleteRangeOptions, RequestOptions } from "../options.ts";
 import type { DeleteRangeReply } from "../replies.ts";
@@ -32,9 +33,9 @@ export async function deleteRange(
 ): Promise<DeleteRangeReply> {
   validateOptions("option", options, DELETE_RANGE_NAMES);
   const limit = limitOf(options);
-  // An accidentally undefined option must not delete every key.
   if (options.prefix === undefined && options.start === undefined && options.end === undefined)
     throw misuse("no range specified; pass a prefix, a start or an end (the prefix '' matches every key)");
+  refuseDroppedSafeguard(options);
   return new RangeDelete(options, limit, source).run();
 }
 

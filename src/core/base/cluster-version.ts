@@ -94,6 +94,12 @@ const RULES = {
   "sixteen-digit-restores": CLUSTER_0_12,
   /** A group that was rebuilt with too few nodes remembers its size. */
   "group-sizes": CLUSTER_0_12,
+  /** The store assigns large lease ids. */
+  "large-lease-ids": CLUSTER_0_13,
+  /** A change records when the record that it replaces would have expired. */
+  "replaced-ttls": CLUSTER_0_13,
+  /** In a shard group, a TTL counts from the batch's timestamp even if that does not advance cluster time. */
+  "ttl-from-stamp": CLUSTER_0_13,
 } as const satisfies Record<string, ClusterVersion>;
 
 /** Whether the rule applies at this version. A missing version defaults to the oldest. */

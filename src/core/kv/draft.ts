@@ -8,11 +8,12 @@ import type { AuditTrail } from "./audit/trail.ts";
 import { type Clearing, dooms } from "./clearings.ts";
 import type { Expiries } from "./expiries.ts";
 import { ANONYMOUS, type Author, type Authors } from "./history/authors.ts";
-import { arrivalNote, type ChangeRecord, touchNote } from "./history/change-record.ts";
+import { arrivalNote, type ChangeRecord, type OpenChange, touchNote } from "./history/change-record.ts";
+import { WALL_MS_MAX } from "./history/event-layout.ts";
 import { cutEvents } from "./history/event-rows.ts";
 import type { KeyHead, KeyInterval, KeyRecord, ListedHead } from "./key-record.ts";
 import { keyText } from "./key-text.ts";
-import { wideIdOf } from "./lease-id.ts";
+import { ASSIGNED_LEASE_IDS_ABOVE, wideIdOf } from "./lease-id.ts";
 import { KeyIndex, keyHash, NOWHERE, type NumberedKeys } from "./memtable/key-index.ts";
 import { type MustPause, NEVER, type Pausable } from "./pausable.ts";
 import { type Scanned, scan } from "./scan.ts";
@@ -70,6 +71,8 @@ export interface DraftStart {
   readonly serial?: number | undefined;
   /** The slot's cluster time, in ms. */
   readonly timeMs: number;
+  /** The cluster time from which the slot's TTLs count. Defaults to `timeMs`. */
+  readonly ttlStartMs?: number;
   /** The slot's wall-clock time, in Unix milliseconds; 0 until all members run 0.3.0. */
   readonly wallMs: number;
   /** The wall clock of the slot's leader, which may be behind `wallMs`. */
@@ -114,6 +117,7 @@ export class Draft {
   readonly inheritResults: DraftStart["inheritResults"];
   readonly mustPause: MustPause;
   readonly timeMs: number;
+  readonly ttlStartMs: number;
   /** New behavior applies only once the cluster has reached the version that introduced it. */
   readonly clusterVersion: ClusterVersion;
   readonly serial: number | undefined;
@@ -148,6 +152,7 @@ export class Draft {
     this.#lastLeaseId = start.lastLeaseId;
     this.#compacted = start.compacted;
     this.timeMs = start.timeMs;
+    this.ttlStartMs = start.ttlStartMs ?? start.timeMs;
     this.wallMs = start.wallMs;
     this.#leaderMs = start.leaderMs ?? start.wallMs;
     this.#authors = start.authors;
@@ -183,6 +188,8 @@ export class Draft {
 
   /** A lease id that has never been assigned and is not in use. */
   nextLeaseId(): number {
+    if (hasRule(this.clusterVersion, "large-lease-ids"))
+      this.#lastLeaseId = Math.max(this.#lastLeaseId, ASSIGNED_LEASE_IDS_ABOVE);
     do this.#lastLeaseId++;
     while (this.expiries.lease(this.#lastLeaseId) !== undefined);
     return this.#lastLeaseId;
@@ -305,11 +312,12 @@ export class Draft {
       ...(expiry?.kind === "lease" && wideIdOf(this.expiries.lease(expiry.leaseId))),
     };
     this.#noteUndo(key, changed);
+    const replaced = this.#replacedExpiry(key);
     if (expiry !== undefined || this.expiries.keyCount > 0) this.expiries.set(keyText(key), expiry);
     this.#note(key, hash, changed, record);
     const previousRevision = previous?.modRevision ?? this.#recall(key);
     if (previous === undefined) this.#keyCount++;
-    this.#addEvent({ key, revision, record, previousRevision }, expiry);
+    this.#addEvent({ key, revision, record, previousRevision }, expiry, replaced);
     return record;
   }
 
@@ -334,13 +342,18 @@ export class Draft {
     const revision = this.#takeRevision();
     this.#keyCount--;
     this.#noteUndo(key, changed);
+    const replaced = this.#replacedExpiry(key);
     this.expiries.set(text, undefined);
     this.#note(key, hash, changed, undefined);
     this.#setTombstone(text, { table: "tombstones", key, revision });
     // Any removal of a doomed key, including by expiry, counts as a late removal.
     const late = this.clearings.find((clearing) => dooms(clearing, key, { modRevision: previousRevision }));
     const change = { key, revision, record: undefined, previousRevision };
-    this.#addEvent(late === undefined ? change : { ...change, effectiveRevision: late.revision });
+    this.#addEvent(
+      late === undefined ? change : { ...change, effectiveRevision: late.revision },
+      undefined,
+      replaced,
+    );
   }
 
   /** Sets a key's expiration time. */
@@ -390,26 +403,29 @@ export class Draft {
     this.#addEvent(arrivalNote(this.#takeRevision()));
   }
 
-  #addEvent(change: ChangeRecord, expiry?: Expiry): void {
+  /** The wall-clock time at which the key's own TTL ends, if the history has to keep that. */
+  #replacedExpiry(key: Uint8Array): number | undefined {
+    if (this.expiries.keyCount === 0 || !hasRule(this.clusterVersion, "replaced-ttls")) return undefined;
+    const expiry = this.expiries.of(keyText(key));
+    return expiry?.kind === "ttl" ? Math.min(this.wallMs + this.#leftMs(expiry), WALL_MS_MAX) : undefined;
+  }
+
+  #leftMs(expiry: Expiry): number {
+    const { expiresMs = 0 } = (expiry.kind === "ttl" ? expiry : this.expiries.lease(expiry.leaseId)) ?? {};
+    return Math.max(0, Math.ceil(expiresMs - this.timeMs));
+  }
+
+  #addEvent(change: ChangeRecord, expiry?: Expiry, replacedExpiryMs?: number): void {
     const { wallMs } = this;
     if (wallMs === 0) return void this.#events.push(change);
     const { key, revision, record, previousRevision, effectiveRevision } = change;
     const author = this.#authors.numberOf(this.author);
-    if (effectiveRevision !== undefined)
-      return void this.#events.push({
-        key,
-        revision,
-        record,
-        previousRevision,
-        wallMs,
-        author,
-        effectiveRevision,
-      });
-    if (expiry === undefined)
-      return void this.#events.push({ key, revision, record, previousRevision, wallMs, author });
-    const { expiresMs = 0 } = (expiry.kind === "ttl" ? expiry : this.expiries.lease(expiry.leaseId)) ?? {};
-    const timeLeftMs = Math.max(0, Math.ceil(expiresMs - this.timeMs));
-    this.#events.push({ key, revision, record, previousRevision, wallMs, author, timeLeftMs });
+    // Object spread is slow.
+    const event: OpenChange = { key, revision, record, previousRevision, wallMs, author };
+    if (effectiveRevision !== undefined) event.effectiveRevision = effectiveRevision;
+    if (expiry !== undefined) event.timeLeftMs = this.#leftMs(expiry);
+    if (replacedExpiryMs !== undefined) event.replacedExpiryMs = replacedExpiryMs;
+    this.#events.push(event);
   }
 
   #note(key: Uint8Array, hash: number, changed: ChangedKey | undefined, record: KeyRecord | undefined): void {

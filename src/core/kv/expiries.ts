@@ -1,4 +1,5 @@
 import { assert } from "../base/assert.ts";
+import { EMPTY_BYTES } from "../base/bytes.ts";
 import { Heap } from "./heap.ts";
 import { keyText, textBytes } from "./key-text.ts";
 import { SortedKeys } from "./sorted-keys.ts";
@@ -164,10 +165,11 @@ export class Expiries {
     return true;
   }
 
-  /** Returns the first keys attached to a lease, in key order. */
-  keysOf(id: number, limit: number): readonly Uint8Array[] {
-    const texts = heapOf(this.#leases.get(id)?.keys ?? []);
-    return Array.from({ length: Math.min(limit, texts.size) }, () => textBytes(texts.pop() as string));
+  /** Yields the keys attached to a lease, in key order. Only those that are taken are sorted. */
+  *keysOf(id: number, after: Uint8Array = EMPTY_BYTES): Iterable<Uint8Array> {
+    const afterText = keyText(after);
+    const texts = heapOf([...(this.#leases.get(id)?.keys ?? [])].filter((text) => text > afterText));
+    while (texts.size > 0) yield textBytes(texts.pop() as string);
   }
 
   /** Whether any key attached to the lease satisfies the predicate. */

@@ -16,6 +16,11 @@ export interface LeaseIds {
  * and bit patterns do not. A colliding lease would be rejected as a duplicate. Stored leases depend on this value.
  */
 const MODULUS = 5_566_755_282_872_655n;
+/**
+ * kvd prints ids in decimal, and etcdctl reads hexadecimal. Read that way, an id above this one is over 250 times larger,
+ * and names no lease. With 13 digits, it is still exact in Lua, awk and spreadsheets.
+ */
+export const ASSIGNED_LEASE_IDS_ABOVE = 1e12;
 const SAFE_HIGH_HALF_LIMIT = 2 ** 21;
 
 export function leaseIdsOf(etcdId: bigint): LeaseIds {

@@ -315,6 +315,7 @@ export class Machine {
       leaderLeaseMs: this.#leaderLeaseMs,
       leaderPolicy: this.#leaderPolicy,
       timeMs: this.#timeMs,
+      ttlStartMs: this.#ttlStartMs(batch),
       wallMs: this.#wallMs,
       leaderMs: nextWallMs(0, batch.wallMs),
       authors: this.#authors,
@@ -372,7 +373,10 @@ export class Machine {
   applyFast(slot: Slot, batch: FastBatch, overlay: Overlay): AppliedSlot | undefined {
     const expiryMs = this.#expiries.first?.atMs ?? Number.POSITIVE_INFINITY;
     if (expiryMs <= Math.max(this.#timeMs, batch.stampMs) || this.#clearings.length > 0) return undefined;
-    if (!canSucceed(batch, this.ownedShards) || (this.#usesBindings() && batch.bindings === undefined))
+    if (
+      !canSucceed(batch, this.ownedShards, this.#expiries) ||
+      (this.#usesBindings() && batch.bindings === undefined)
+    )
       return undefined;
     this.#advance(slot);
     this.#stamp(batch);
@@ -385,7 +389,6 @@ export class Machine {
       compacted: this.#compacted,
       crypto: this.#crypto,
       executed: this.#executed,
-      expiries: this.#expiries,
       ownedShards: this.ownedShards,
       bindings: this.#bindingsOf(batch, batch.puts),
     });
@@ -419,6 +422,16 @@ export class Machine {
     // after its successor's may be ahead. Its timestamp is ignored, or leases granted since would expire early.
     if (stampBallot >= this.#stampBallot) this.#timeMs = Math.max(this.#timeMs, stampMs);
     if (stampBallot > this.#stampBallot) this.#stampBallot = stampBallot;
+  }
+
+  /**
+   * The root group's next leader continues from `timeMs`. That of a shard group takes its time from the root group, so a
+   * TTL that counted from before an ignored timestamp would end early.
+   */
+  #ttlStartMs({ stampMs }: Batch): number {
+    const isBorrowed =
+      this.ownedShards.group !== ROOT_GROUP && hasRule(this.#clusterVersion, "ttl-from-stamp");
+    return isBorrowed ? Math.max(this.#timeMs, stampMs) : this.#timeMs;
   }
 
   /** The revision itself is not compacted, so that clients can watch from it. */

@@ -24,17 +24,23 @@ export interface RangeQuery {
 export interface RangeAnswer {
   readonly kind: "page";
   /** Sorted by key. */
-  readonly items: readonly { readonly key: Uint8Array; readonly record: KeyRecord }[];
+  readonly items: readonly PageItem[];
   /** Whether more keys follow. The next page starts at the last key plus a zero byte. */
   readonly more: boolean;
   /** With a scope, the next page starts here instead. A page may then be empty even though more keys follow. */
   readonly nextKey?: Uint8Array;
 }
 
+interface PageItem {
+  readonly key: Uint8Array;
+  readonly record: KeyRecord;
+  readonly timeLeftMs?: number;
+}
+
 /** Builds one page of a range read. */
 export class RangePage {
   readonly #query: Pick<RangeQuery, "limit" | "bytesMax" | "keysOnly">;
-  readonly #items: { key: Uint8Array; record: KeyRecord }[] = [];
+  readonly #items: PageItem[] = [];
   readonly #bounds: Bounds;
   #bytes = 0;
 
@@ -44,7 +50,7 @@ export class RangePage {
   }
 
   /** Adds the next key in ascending order. False when the page is full; the first item always fits. */
-  offer(key: Uint8Array, record: KeyRecord): boolean {
+  offer(key: Uint8Array, record: KeyRecord, timeLeftMs?: number): boolean {
     const { limit, bytesMax, keysOnly } = this.#query;
     const itemBytes = ITEM_BYTES + key.length + (keysOnly ? 0 : record.value.length);
     const { pageKeys, pageKeyBytes } = this.#bounds;
@@ -53,7 +59,8 @@ export class RangePage {
     const isFull =
       count >= limit || bytes > bytesMax || pageKeys.isReachedBy(count) || pageKeyBytes.isExceededBy(bytes);
     if (isFull && count > 0) return false;
-    this.#items.push({ key, record: keysOnly ? { ...record, value: NO_VALUE } : record });
+    const item = { key, record: keysOnly ? { ...record, value: NO_VALUE } : record };
+    this.#items.push(timeLeftMs === undefined ? item : { ...item, timeLeftMs });
     this.#bytes = bytes;
     return true;
   }

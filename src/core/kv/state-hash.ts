@@ -111,13 +111,15 @@ export class StateHash {
     }
   }
 
-  #event({ key, revision, previousRevision, record, wallMs, author, timeLeftMs }: ChangeRecord): void {
+  #event(change: ChangeRecord): void {
+    const { key, revision, previousRevision, record, wallMs, author, timeLeftMs, replacedExpiryMs } = change;
     this.#bytes(key);
     this.#double(revision);
     this.#double(previousRevision);
     if (wallMs !== undefined) this.#double(wallMs);
     if (author !== undefined) this.#double(author);
     if (timeLeftMs !== undefined) this.#double(timeLeftMs);
+    if (replacedExpiryMs !== undefined) this.#double(replacedExpiryMs);
     if (record === undefined) return this.#word(0);
     this.#bytes(record.value);
     this.#double(record.createRevision);

@@ -49,10 +49,12 @@ export interface RangeItem {
 }
 
 /** A key change in a reply. */
-export interface EventItem extends Omit<ChangeRecord, "author"> {
+export interface EventItem extends Omit<ChangeRecord, "author" | "replacedExpiryMs"> {
   readonly author?: Author;
   /** The previous record, if it was requested and is still in the history. */
   readonly previous: KeyRecord | undefined;
+  /** In a diff, how long `previous` would still live: Infinity if it had no TTL, and absent if that is unknown. */
+  readonly previousLeftMs?: number;
 }
 
 /** A node's view of a lease. Times are in ms. */

@@ -116,6 +116,8 @@ type Question =
       readonly limit: number;
       /** Maximum total number of keys to list. */
       readonly keysMax: number;
+      /** Lists only the keys above this one. */
+      readonly keysAfter?: Uint8Array;
       readonly consistency: Consistency;
     }
   | WatchRequest

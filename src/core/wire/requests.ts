@@ -127,6 +127,7 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
     from: count("first lease"),
     limit: positive("limit"),
     keysMax: count("limit of keys"),
+    keysAfter: optional(bytesField),
     consistency: CONSISTENCY,
   }),
   floor: declared(TYPE.floorRequest, kvd.FloorRequest, strangerRefusal, {

@@ -102,7 +102,7 @@ async function* textOf({ body }: Answer): AsyncGenerator<string> {
   if (body.kind === "bytes") yield decoder.decode(body.bytes);
   if (body.kind !== "stream") return;
   try {
-    yield* body.chunks;
+    for await (const chunk of body.chunks) yield typeof chunk === "string" ? chunk : decoder.decode(chunk);
   } catch (error) {
     // The last line has reported the error, and the server would now abort the connection.
     if (!(error instanceof KvdError)) throw error;

@@ -21,6 +21,7 @@ import type { AccessChange } from "../../core/kv/access/access-change.ts";
 import { prefixGrant } from "../../core/kv/access/grants.ts";
 import { ACCESSES } from "../../core/kv/access/key-access.ts";
 import { ROLES, ROLES_BEFORE_0_4 } from "../../core/kv/access/principal.ts";
+import { parseDecimal } from "../../core/kv/arguments/decimal.ts";
 import type { Operation, Result } from "../../core/kv/command.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import type { HotKeys } from "./hot-keys.ts";
@@ -374,7 +375,7 @@ export class ChangeDraw {
       case 0:
         return { exists: random.isLucky(0.5) };
       case 1:
-        return { value: told.value, is };
+        return { value: parseDecimal(told.value) ?? told.value, is };
       case 2:
         return { version: told.version, is };
       case 3:

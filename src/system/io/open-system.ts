@@ -5,7 +5,6 @@ import { SystemRandom } from "./system-random.ts";
 import { SystemTimers } from "./system-timers.ts";
 import { EVERYWHERE, openUdpNetwork, probeUdp } from "./udp-network.ts";
 import { fragmentedPackets, unfragmentedBytes } from "./unfragmented-bytes.ts";
-import { warnCaller } from "./warn-caller.ts";
 
 /** Opens a UDP socket, and returns it with a client's other system dependencies. */
 export async function openSystem() {
@@ -19,7 +18,6 @@ export async function openSystem() {
     crypto: new SystemCrypto(),
     unfragmentedBytes,
     fragmentedPackets,
-    warnCaller,
     probe: probeUdp,
     lookup: systemLookup(network.families),
   };

@@ -209,3 +209,40 @@ test("a source of records undoes a mistaken TTL, whether or not the value has ch
   ]);
   t.strictSame(await restored(client, how), ["expired app/over"], "a second restore writes nothing");
 });
+
+test("a restored key expires as it would have, however it got its TTL and lost it", async (t, client) => {
+  for (const name of ["deleted", "replaced", "renewed"])
+    await client.put(prefix + name, "old", { ttlMs: 600_000 });
+  await client.put("app/over", "old", { ttlMs: 600_000 });
+  const { revision: from } = await client.putAll(
+    ["touched", "timed", "ended"].map((name) => [prefix + name, "old"]),
+  );
+  await client.compact(from);
+  await client.touch("app/touched", 600_000);
+  await client.put("app/replaced", "new");
+  await client.put("app/renewed", "new", { ttlMs: 6_000_000 });
+  await client.put("app/timed", "new", { ttlMs: 600_000 });
+  await client.txn({ do: [{ delete: "app/deleted" }, { delete: "app/touched" }] });
+  await client.touch("app/over", 100);
+  await client.delete("app/over");
+  await client.put("app/ended", "new", { ttlMs: 100 });
+  await until("the key has expired", async () => (await client.get("app/ended")).record === undefined);
+  const minutesLeft = async (options: { revision?: number }) =>
+    (await all(client.scan({ prefix, ...options }))).map(
+      ({ key, timeLeftMs = Infinity }) => `${keyText(key).slice(4)} ${Math.ceil(timeLeftMs / 600_000) * 10}`,
+    );
+  t.strictSame(
+    await minutesLeft({ revision: from }),
+    ["deleted 10", "ended Infinity", "over 0", "renewed 10", "replaced 10", "timed Infinity", "touched 10"],
+    "a list of the past has the TTLs too",
+  );
+  t.ok((await restored(client, { from })).includes("expired app/over"));
+  t.strictSame(await minutesLeft({}), [
+    "deleted 10",
+    "ended Infinity",
+    "renewed 100",
+    "replaced 10",
+    "timed Infinity",
+    "touched 10",
+  ]);
+});

@@ -33,7 +33,8 @@ t.test("an ending lease's keys are returned in order, excluding detached ones", 
   expiries.setLease(1, { ttlMs: 100, expiresMs: 1 });
   for (const key of ["c", "a", "b", "d"]) expiries.set(key, { kind: "lease", leaseId: 1 });
   expiries.set("b", undefined);
-  t.same(expiries.keysOf(1, 2), [text("a"), text("c")]);
+  t.same([...expiries.keysOf(1)].slice(0, 2), [text("a"), text("c")]);
+  t.same([...expiries.keysOf(1, text("a"))][0], text("c"));
   const gone: string[] = [];
   for (let key = expiries.nextEnding(1); key !== undefined; key = expiries.nextEnding(1)) {
     gone.push(Buffer.from(key).toString());

@@ -31,7 +31,7 @@ const relation = fc.constantFrom("=" as const, "!=" as const, "<" as const, ">" 
 
 const test: fc.Arbitrary<RecordTest> = fc.oneof(
   shape({ target: fc.constant("exists" as const), exists: fc.boolean() }),
-  shape({ target: fc.constant("value" as const), relation, value: shortBytes }),
+  shape({ target: fc.constantFrom("value" as const, "integer" as const), relation, value: shortBytes }),
   shape({
     target: fc.constantFrom(
       "version" as const,

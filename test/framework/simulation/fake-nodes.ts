@@ -52,8 +52,6 @@ interface Scheduled {
 
 /** A manual clock and an in-memory network. The same calls give the same execution. */
 export class World implements Clock, Timers, Random {
-  /** The warnings of all clients. */
-  readonly warnings: string[] = [];
   readonly crypto: Crypto = new SystemCrypto();
   readonly sockets = new Map<string, DatagramHandler>();
   readonly nodes: FakeNode[] = [];
@@ -92,14 +90,15 @@ export class World implements Clock, Timers, Random {
   /** Reads the state after the last slot. */
   read(request: ReadRequest): ReplyBody {
     const { state, events, revision } = this;
+    const nowMs = this.timeMs + this.#nowMs;
+    const clocks = { time: { timeMs: nowMs }, clock: { wallMs: () => nowMs } };
     if (isPast(request))
       return present(
-        pastAnswer(request, { state, events, machine: this.#machine, bounds: BOUNDS }).run(
+        pastAnswer(request, { state, events, machine: this.#machine, bounds: BOUNDS, ...clocks }).run(
           new WorkBudget(new Bound(1e9)),
         ),
         "it is found",
       );
-    const nowMs = this.timeMs + this.#nowMs;
     return readAnswer(request, {
       state,
       revision,
@@ -214,7 +213,6 @@ export class World implements Clock, Timers, Random {
     return new Client(
       { ...options, endpoints },
       {
-        warnCaller: (message) => this.warnings.push(message),
         network,
         openTransport: (options, deps) => new Endpoint(options, deps),
         clock: this,

@@ -32,5 +32,4 @@ export async function runExample(code: string): Promise<void> {
     compiled(code)(client, () => world.client(), assert, KvdError, parseRequestId, text, json),
   );
   client.close();
-  assert.deepEqual(world.warnings, []);
 }

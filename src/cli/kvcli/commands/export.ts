@@ -3,7 +3,7 @@ import { lineOfEntry } from "../../../tools/import/entry.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { print, warn } from "../../shared/program/output.ts";
+import { print } from "../../shared/program/output.ts";
 import { ownPrefix } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
@@ -25,7 +25,7 @@ export const exportCommand: Command = {
   examples: [
     ["$0 export > all.jsonl", "fields: key or key_b64, value or value_b64, ttl_ms (time left), lease"],
     ["$0 export app/ --after app/k >> app.jsonl", "resume an interrupted export after its last key"],
-    ["$0 export app/ --rev 41", "export a consistent view at revision 41, without TTLs"],
+    ["$0 export app/ --rev 41", "export the keys as they were at revision 41"],
   ],
   run: exportKeys,
 };
@@ -35,19 +35,13 @@ async function exportKeys(run: Run): Promise<ExitCode> {
   const named = pageOf(args);
   const progress = new ProgressLine(terminal, () => performance.now());
   let count = 0;
-  const revisions: { first?: number; last?: number } = {};
   await withPrefixClient(run, async (client) => {
     const { limit, ...interval } = args.optionalText("prefix")
       ? named
       : pageOf(args, await ownPrefix(run, client));
     const options = { ...interval, ...readOptionsOf(run), ...pastOf(run.args) };
     await tellRevisionAt(run, client, options);
-    // A past revision has no TTLs, so keys that are deleted during the export would become permanent.
-    for await (const { items, revision } of pagesUpTo(limit, (size) =>
-      client.pages({ ...options, ...size }),
-    )) {
-      revisions.first ??= revision;
-      revisions.last = revision;
+    for await (const { items } of pagesUpTo(client, options, limit)) {
       for (const item of items) terminal.out(`${lineOf(item)}\n`);
       count += items.length;
       await terminal.flushed();
@@ -55,12 +49,7 @@ async function exportKeys(run: Run): Promise<ExitCode> {
     }
   });
   progress.clear();
-  const past = ["rev", "at"].find((name) => args.has(name));
   print(run, { note: `kvcli: ${count} keys exported\n` });
-  if (past !== undefined)
-    warn(run, `with --${past} the keys have no time to live, so an import makes them permanent`);
-  else if (revisions.first !== revisions.last)
-    warn(run, "the store changed during the export, which may mix several states; --at or --rev exports one");
   return EXIT_CODES.done;
 }
 

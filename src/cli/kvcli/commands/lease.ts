@@ -58,7 +58,7 @@ export const leaseCommand: Command = {
     { usage: "ls", describe: "list the leases", options: READ_OPTIONS, run: list },
     {
       usage: "show <id>",
-      describe: "show a lease and its first 1,000 keys",
+      describe: "show a lease and its keys",
       details: "Exits with code 1 if the lease does not exist.",
       positionals: ID,
       options: READ_OPTIONS,

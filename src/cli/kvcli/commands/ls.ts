@@ -1,5 +1,4 @@
 import { existsSync } from "node:fs";
-import { consistentPages } from "../../../client/past/consistent-pages.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { RangeItem } from "../../../core/wire/reply-messages.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
@@ -57,7 +56,7 @@ async function ls(run: Run): Promise<ExitCode> {
       : pageOf(args, await ownPrefix(run, client));
     const options = { ...interval, ...readOptionsOf(run), ...pastOf(run.args), keysOnly: !isLong };
     await tellRevisionAt(run, client, options);
-    const pages = pagesUpTo(limit, (size) => consistentPages(client, { ...options, ...size }, limit));
+    const pages = pagesUpTo(client, options, limit);
     return printItems(run, pages, viewOf(isLong, isTree));
   });
   const prefix = run.args.optionalText("prefix") ?? "";

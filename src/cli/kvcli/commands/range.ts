@@ -1,6 +1,5 @@
 import type { Options } from "yargs";
 import type { IntervalOptions } from "../../../client/options.ts";
-import { consistentPages } from "../../../client/past/consistent-pages.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { RangeItem } from "../../../core/wire/reply-messages.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
@@ -78,7 +77,7 @@ export async function printRange(run: Run, interval: IntervalOptions): Promise<E
   const view = await viewOf(run);
   const count = await withPrefixClient(run, async (client) => {
     await tellRevisionAt(run, client, options);
-    const pages = pagesUpTo(limit, (size) => consistentPages(client, { ...options, ...size }, limit));
+    const pages = pagesUpTo(client, options, limit);
     return printItems(run, pages, view);
   });
   return count > 0 ? EXIT_CODES.done : EXIT_CODES.negative;

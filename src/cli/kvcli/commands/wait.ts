@@ -3,7 +3,7 @@ import type { ReadOptions } from "../../../client/options.ts";
 import type { GetReply } from "../../../client/replies.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
-import type { Relation } from "../../../core/kv/arguments/operation-parts.ts";
+import type { RecordTest } from "../../../core/kv/arguments/operation-parts.ts";
 import { related } from "../../../core/kv/operations/txn/compare.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
@@ -12,7 +12,7 @@ import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { namedTimeoutOf, ownPrefix, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
-import { type Condition, holds, parseCondition } from "../data/condition.ts";
+import { isMet, parseCondition } from "../data/condition.ts";
 import { keyOf, READ_OPTIONS, readOptionsOf, readValue, VALUE_OPTIONS } from "../data/data-options.ts";
 import { jsonRecord, valueText } from "../data/record-text.ts";
 
@@ -31,13 +31,17 @@ export const waitCommand: Command = {
     ...READ_OPTIONS,
     until: {
       type: "string",
-      describe: "exists, absent, value=TEXT, rev>N, create=N or version=N; also != and < [exists]",
+      describe: "exists, absent, value=TEXT, value>N, rev>N, create=N or version=N; also != and < [exists]",
     },
   },
   examples: [
     ["$0 wait deploy/done", "wait indefinitely for the key to exist"],
     ["$0 wait lock --until absent --timeout 30s", "exit with code 1 if it still exists after 30 seconds"],
     ["$0 wait app/cfg --until 'rev>41'", "wait for a change after revision 41"],
+    [
+      "$0 wait ready --until 'value>10'",
+      'wait for a counter to pass 10; text, such as "10", compares as bytes',
+    ],
   ],
   run: wait,
 };
@@ -54,7 +58,7 @@ async function wait(run: Run): Promise<Result> {
 
 interface Awaited {
   readonly key: Uint8Array;
-  readonly condition: Condition;
+  readonly condition: RecordTest;
   readonly endMs: number;
 }
 
@@ -63,7 +67,7 @@ async function awaited(run: Run, client: Client, { key, condition, endMs }: Awai
   const options = { ...readOptionsOf(run), ...(signal === undefined ? {} : { signal }) };
   for (let pauseMs = LOOK_MS_MIN; ; pauseMs = Math.min(2 * pauseMs, LOOK_MS_MAX)) {
     const reply = await read(client, key, { ...options, endMs });
-    if (reply !== undefined && holds(condition, reply)) return reply;
+    if (reply !== undefined && isMet(condition, reply)) return reply;
     if (performance.now() >= endMs) throw notSo(`${showKey(key)}: timed out waiting for the condition`);
     await pause(Math.max(1, Math.min(pauseMs, endMs - performance.now())), signal);
   }
@@ -109,7 +113,7 @@ export const assertCommand: Command = {
   positionals: {
     condition: {
       type: "string",
-      describe: "exists, absent, value=TEXT, rev>N, create=N or version=N of the key; also != and <",
+      describe: "exists, absent, value=TEXT, value>N, rev>N, create=N or version=N of the key; also != and <",
     },
     key: { type: "string", describe: "the key; if omitted, rev>N tests the store's revision" },
   },
@@ -129,7 +133,7 @@ async function assertCondition(run: Run): Promise<ExitCode> {
   const key = keyOf(run.args, keyText);
   const condition = await parseCondition(text, (word) => readValue(run, word));
   const reply = await withClient(run, (client) => client.get(key, { ...readOptionsOf(run) }));
-  if (holds(condition, reply)) return EXIT_CODES.done;
+  if (isMet(condition, reply)) return EXIT_CODES.done;
   const { record } = reply;
   const found =
     record === undefined
@@ -140,13 +144,12 @@ async function assertCondition(run: Run): Promise<ExitCode> {
 
 async function assertRevision(run: Run, text: string): Promise<ExitCode> {
   const condition = await parseCondition(text, (word) => readValue(run, word));
-  if (condition.kind !== "rev") throw usageError(`'${text}' requires a key`);
+  if (condition.target !== "mod-revision") throw usageError(`'${text}' requires a key`);
   const one = { limit: 1, keysOnly: true, ...readOptionsOf(run) };
   const { revision } = await withClient(run, async (client) =>
     client.range({ ...one, prefix: await ownPrefix(run, client) }),
   );
-  const is: Relation = condition.is;
-  if (related(revision - condition.number, is)) return EXIT_CODES.done;
+  if (related(revision - condition.number, condition.relation)) return EXIT_CODES.done;
   throw notSo(`not ${text}: the store is at rev=${revision}`);
 }
 

@@ -1,47 +1,64 @@
+import { type TxnTest, testOf } from "../../../client/arguments/txn.ts";
 import type { GetReply } from "../../../client/replies.ts";
+import { failure, KvdError } from "../../../core/base/errors.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { wholeNumberOf } from "../../../core/base/text/whole-number.ts";
-import type { Relation } from "../../../core/kv/arguments/operation-parts.ts";
-import { related } from "../../../core/kv/operations/txn/compare.ts";
+import { parseDecimal } from "../../../core/kv/arguments/decimal.ts";
+import type { RecordTest, Relation } from "../../../core/kv/arguments/operation-parts.ts";
+import { holds } from "../../../core/kv/operations/txn/compare.ts";
 
-const RELATIONS: readonly Relation[] = ["!=", "=", "<", ">"];
-
-/** A condition of `wait --until` or `assert`. For an absent key all numbers are 0. */
-export type Condition =
-  | { readonly kind: "exists"; readonly exists: boolean }
-  | { readonly kind: "value"; readonly is: Relation; readonly value: Uint8Array }
-  | { readonly kind: "rev" | "create" | "version"; readonly is: Relation; readonly number: number };
+export const RELATIONS: readonly Relation[] = ["!=", "=", "<", ">"];
+const NUMBER = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 
 /** Converts a value argument to bytes. */
 export type ReadWord = (word: string) => Promise<Uint8Array>;
 
-/** `exists`, `absent`, `value=on`, `rev>41`, `version=2`, `create=7`. Rejects with a usage error otherwise. */
-export async function parseCondition(text: string, readWord: ReadWord): Promise<Condition> {
-  if (text === "exists" || text === "absent") return { kind: "exists", exists: text === "exists" };
-  const match = /^(value|rev|create|version)(!=|=|<|>)(.*)$/s.exec(text);
-  const kind = match?.[1];
-  const is = RELATIONS.find((relation) => relation === match?.[2]);
-  const right = match?.[3] ?? "";
-  if (is !== undefined && kind === "value") return { kind, is, value: await readWord(right) };
-  const number = wholeNumberOf(right);
-  if (is !== undefined && number !== undefined && (kind === "rev" || kind === "create" || kind === "version"))
-    return { kind, is, number };
-  throw usageError(`'${text}' is not one of exists, absent, value=TEXT, rev>N, create=N, version=N`);
+/** `exists`, `absent`, `value=on`, `value>10`, `rev>41`, `version=2`, `create=7`. Rejects with a usage error otherwise. */
+export async function parseCondition(text: string, readWord: ReadWord): Promise<RecordTest> {
+  return testOf(await namedTest(text, readWord));
 }
 
-/** Evaluates a condition against the reply of a get. */
-export function holds(condition: Condition, { record }: Pick<GetReply, "record">): boolean {
-  switch (condition.kind) {
-    case "exists":
-      return (record !== undefined) === condition.exists;
-    case "value":
-      if (record === undefined) return condition.is === "!=";
-      return related(Buffer.compare(record.value, condition.value), condition.is);
-    case "rev":
-      return related((record?.modRevision ?? 0) - condition.number, condition.is);
-    case "create":
-      return related((record?.createRevision ?? 0) - condition.number, condition.is);
-    case "version":
-      return related((record?.version ?? 0) - condition.number, condition.is);
-  }
+async function namedTest(text: string, readWord: ReadWord): Promise<TxnTest> {
+  if (text === "exists" || text === "absent") return { exists: text === "exists" };
+  const [, kind, relation, right = ""] = /^(value|rev|create|version)(!=|=|<|>)(.*)$/s.exec(text) ?? [];
+  const is = RELATIONS.find((one) => one === relation);
+  if (is !== undefined && kind === "value") return { value: await comparedValue(right, is, readWord), is };
+  const number = wholeNumberOf(right);
+  if (is === undefined || number === undefined)
+    throw usageError(
+      `'${text}' is not one of exists, absent, value=TEXT, value>N, rev>N, create=N, version=N`,
+    );
+  if (kind === "rev") return { revision: number, is };
+  return kind === "create" ? { createRevision: number, is } : { version: number, is };
+}
+
+async function comparedValue(word: string, is: Relation, readWord: ReadWord): Promise<Uint8Array | bigint> {
+  if (is === "=" || is === "!=") return readWord(word);
+  if (word.trim() === "" || word.startsWith("="))
+    throw usageError(
+      `value${is} needs a number or text after it; there is no ${is}=, so for 10 or more write value>9`,
+    );
+  const [, , quoted = ""] = /^(["'])(.*)\1$/.exec(word) ?? [];
+  if (NUMBER.test(quoted)) return Buffer.from(quoted);
+  const bytes = await readWord(word);
+  return numberIn(bytes) ?? bytes;
+}
+
+/** The integer that an unquoted word after `<` or `>` stands for, or undefined for text, which compares as bytes. */
+export function numberIn(bytes: Uint8Array): bigint | undefined {
+  const word = Buffer.from(bytes).toString().trim();
+  if (!NUMBER.test(word)) return undefined;
+  const integer = parseDecimal(Buffer.from(word));
+  if (integer !== undefined) return integer;
+  throw usageError(
+    `${word} cannot be compared as a number, because it is not a plain 64-bit integer; to compare bytes, quote it: "${word}"`,
+  );
+}
+
+/** Evaluates a condition against the reply of a get, as a transaction would. */
+export function isMet(condition: RecordTest, { record }: Pick<GetReply, "record">): boolean {
+  const answer = holds(condition, record, () => record);
+  if (answer !== undefined) return answer;
+  const message = "the value is not a 64-bit integer, so it cannot be compared with a number";
+  throw new KvdError(failure("bad_value", "not_applied", message));
 }

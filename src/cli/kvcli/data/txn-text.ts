@@ -7,11 +7,11 @@ import { durationMs } from "../../../core/base/text/duration.ts";
 import { parseDecimal } from "../../../core/kv/arguments/decimal.ts";
 import type { Relation } from "../../../core/kv/arguments/operation-parts.ts";
 import { textOf } from "../../../system/text/word-bytes.ts";
+import { numberIn, RELATIONS } from "./condition.ts";
 import { emptyBoundMistake } from "./data-options.ts";
 import { ScriptReader } from "./script-reader.ts";
 
 const HOUR_MS = 3_600_000;
-const RELATIONS: readonly Relation[] = ["!=", "=", "<", ">"];
 
 /** Resolves an unquoted `-` or `@FILE` value. Undefined keeps the word itself. */
 export type ContentOf = (word: string) => Uint8Array | undefined;
@@ -98,7 +98,7 @@ function testOf(reader: ScriptReader, contentOf: ContentOf, target: string): Txn
   switch (target) {
     case "value":
       if (reader.isAt(/^[^\s'"]+&&[a-z]+\(/i)) throw reader.error("put spaces around &&, or quote the value");
-      return { value: valueAt(reader, contentOf, () => reader.takeWord()), is };
+      return { value: comparedValue(reader, contentOf, is), is };
     case "version":
       return { version: reader.takeNumber(), is };
     case "rev":
@@ -110,6 +110,12 @@ function testOf(reader: ScriptReader, contentOf: ContentOf, target: string): Txn
     default:
       throw reader.error(`'${target}' is not one of rev, create, version, value, lease, exists, absent`);
   }
+}
+
+function comparedValue(reader: ScriptReader, contentOf: ContentOf, is: Relation): Uint8Array | bigint {
+  const mayBeNumber = (is === "<" || is === ">") && !reader.isAt(/^["']/);
+  const word = valueAt(reader, contentOf, () => reader.takeWord());
+  return (mayBeNumber ? numberIn(word) : undefined) ?? word;
 }
 
 function stepsOf(reader: ScriptReader, contentOf: ContentOf, depth: number): readonly TxnDo[] {

@@ -60,7 +60,8 @@ export type Compare = ({ readonly key: Uint8Array } | { readonly range: KeyInter
 /** For an absent key all numbers are 0, and the value is neither equal to, above nor below any other. */
 export type RecordTest =
   | { readonly target: "exists"; readonly exists: boolean }
-  | { readonly target: "value"; readonly relation: Relation; readonly value: Uint8Array }
+  /** `integer` compares both values as signed 64-bit integers in decimal text. The transaction fails if one is not. */
+  | { readonly target: "value" | "integer"; readonly relation: Relation; readonly value: Uint8Array }
   | {
       readonly target: "version" | "create-revision" | "mod-revision" | "lease";
       readonly relation: Relation;

@@ -31,19 +31,24 @@ export interface SlotStart {
   readonly compacted: number;
   readonly crypto: Pick<Crypto, "crc32">;
   readonly executed: ExactlyOnce;
-  readonly expiries: Expiries;
   readonly ownedShards: OwnedShards;
   /** One per put. Empty until bindings are enabled. */
   readonly bindings: readonly Binding[];
 }
 
 /** Whether all keys and values have valid lengths, and the group serves all keys. */
-export function canSucceed({ bytes, puts }: FastBatch, ownedShards: OwnedShards): boolean {
+export function canSucceed(
+  { bytes, puts }: FastBatch,
+  ownedShards: OwnedShards,
+  expiries: Expiries,
+): boolean {
   const { isWhole } = ownedShards;
   for (const { keyStart, keyEnd, valueStart, end } of puts) {
     if (keyEnd === keyStart || keyEnd - keyStart > KEY_BYTES_MAX || end - valueStart > VALUE_BYTES_MAX)
       return false;
     if (!isWhole && !ownedShards.serves(bytes.subarray(keyStart, keyEnd))) return false;
+    // Only the draft records the TTL of a replaced key.
+    if (expiries.keyCount > 0 && expiries.of(keyText(bytes.subarray(keyStart, keyEnd)))) return false;
   }
   return true;
 }
@@ -116,7 +121,7 @@ export class FastPutSlot {
   }
 
   #put(put: FastPut, hash: number, value: Uint8Array, valueSum: number): FastChange {
-    const { expiries, wallMs } = this.#start;
+    const { wallMs } = this.#start;
     const { view } = this.#batch;
     const packed = this.#packed;
     const number = packed.findInPlace(view, put, hash);
@@ -133,7 +138,6 @@ export class FastPutSlot {
       wallMs,
       author: this.#author,
     };
-    if (expiries.keyCount > 0) expiries.set(keyText(key ?? this.#keyOf(put)), undefined);
     this.#reserve(fastChangeBytes(put, wallMs));
     const position = packed.append(view, change, value);
     packed.point(key === undefined ? number : packed.enter(key, hash, position), position, change);

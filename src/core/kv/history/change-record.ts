@@ -18,6 +18,8 @@ export interface ChangeRecord {
   readonly author?: number;
   /** For a put of an expiring key: the remaining TTL of the key or its lease, in ms. Absent before the upgrade. */
   readonly timeLeftMs?: number;
+  /** If the replaced record had a TTL: when that would have ended, in Unix milliseconds. Absent before format 26. */
+  readonly replacedExpiryMs?: number;
   /**
    * For a *late removal*, the revision of the range delete that logically deleted the key (`kv/clearings.ts`). Release
    * 0.5.0 neither writes nor hashes it, so it is excluded from the state hash.
@@ -26,6 +28,9 @@ export interface ChangeRecord {
   /** The time of that revision. It is not stored; `EventReader` adds it. */
   readonly effectiveMs?: number;
 }
+
+/** A change whose optional fields are still being set. */
+export type OpenChange = { -readonly [Name in keyof ChangeRecord]: ChangeRecord[Name] };
 
 /** Consecutive changes. */
 export interface ChangeRow {

@@ -1,7 +1,7 @@
 import { FieldReader, FieldWriter, putSafeInteger, putU48 } from "../../base/layout.ts";
 import type { KeyRecord } from "../key-record.ts";
 import { LEASE_IDS } from "../lease-id.ts";
-import type { ChangeRecord } from "./change-record.ts";
+import type { ChangeRecord, OpenChange } from "./change-record.ts";
 import type { FastChange, FastPut } from "./fast-puts.ts";
 
 /**
@@ -13,6 +13,7 @@ import type { FastChange, FastPut } from "./fast-puts.ts";
  *           for the flag TIMED: the wall-clock time in ms since 1970, 6 bytes
  *           for the flag AUTHORED: the number of its author, 6 bytes
  *           for the flag EXTRA, 6 bytes: in a put, the ms that the key had left; in a delete, by how many revisions it is late
+ *           for the flag REPLACED_TTL, 6 bytes: the wall-clock time at which the replaced record would have expired
  *           for the flag PUT: create revision, version, lease id, value
  *
  * Version 0.2.0 supports only the PUT flag, so the others are set only once all members are upgraded. Releases up to
@@ -23,6 +24,7 @@ const PUT = 1;
 const TIMED = 2;
 const AUTHORED = 4;
 const EXTRA = 8;
+const REPLACED_TTL = 16;
 const OPTIONAL_FIELD_BYTES = 6;
 const OPTIONAL_FIELD_MAX = 2 ** 48 - 1;
 /** The maximum representable time, in the year 10889. */
@@ -75,6 +77,7 @@ export function writeEvent(writer: FieldWriter, change: ChangeRecord): void {
   // Only the revision bump after a restore can overflow the field, and it compacts every revision that it skips.
   else if (effectiveRevision !== undefined)
     writer.u48(Math.min(revision - effectiveRevision, OPTIONAL_FIELD_MAX));
+  if (change.replacedExpiryMs !== undefined) writer.u48(change.replacedExpiryMs);
   if (record === undefined) return;
   writer.safeInteger(record.createRevision).safeInteger(record.version);
   LEASE_IDS.write(writer, record);
@@ -190,29 +193,28 @@ export function readEvent(reader: FieldReader): ChangeRecord {
   const wallMs = flags & TIMED ? reader.u48() : undefined;
   const author = flags & AUTHORED ? reader.u48() : undefined;
   const extra = flags & EXTRA ? reader.u48() : undefined;
+  const replacedExpiryMs = flags & REPLACED_TTL ? reader.u48() : undefined;
   const record = flags & PUT ? readRecord(reader, revision) : undefined;
   // Object spread is slow, so the common case is written out.
-  if (wallMs !== undefined && author !== undefined && extra === undefined)
+  if (wallMs !== undefined && author !== undefined && (extra ?? replacedExpiryMs) === undefined)
     return { key, revision, record, previousRevision, wallMs, author };
-  const change: { -readonly [Name in keyof ChangeRecord]: ChangeRecord[Name] } = {
-    key,
-    revision,
-    record,
-    previousRevision,
-  };
+  const change: OpenChange = { key, revision, record, previousRevision };
   if (wallMs !== undefined) change.wallMs = wallMs;
   if (author !== undefined) change.author = author;
   if (extra !== undefined && record !== undefined) change.timeLeftMs = extra;
   else if (extra !== undefined) change.effectiveRevision = revision - extra;
+  if (replacedExpiryMs !== undefined) change.replacedExpiryMs = replacedExpiryMs;
   return change;
 }
 
-function flagsOf({ record, wallMs, author, timeLeftMs, effectiveRevision }: ChangeRecord): number {
+function flagsOf(change: ChangeRecord): number {
+  const { record, wallMs, author, timeLeftMs, effectiveRevision, replacedExpiryMs } = change;
   return (
     (record === undefined ? 0 : PUT) |
     (wallMs === undefined ? 0 : TIMED) |
     (author === undefined ? 0 : AUTHORED) |
-    ((timeLeftMs ?? effectiveRevision) === undefined ? 0 : EXTRA)
+    ((timeLeftMs ?? effectiveRevision) === undefined ? 0 : EXTRA) |
+    (replacedExpiryMs === undefined ? 0 : REPLACED_TTL)
   );
 }
 
@@ -222,7 +224,11 @@ function fastFlags(wallMs: number): number {
 
 function optionalBytes(flags: number): number {
   return (
-    OPTIONAL_FIELD_BYTES * ((flags & TIMED ? 1 : 0) + (flags & AUTHORED ? 1 : 0) + (flags & EXTRA ? 1 : 0))
+    OPTIONAL_FIELD_BYTES *
+    ((flags & TIMED ? 1 : 0) +
+      (flags & AUTHORED ? 1 : 0) +
+      (flags & EXTRA ? 1 : 0) +
+      (flags & REPLACED_TTL ? 1 : 0))
   );
 }
 

@@ -30,6 +30,8 @@ export interface KeyDifference {
   readonly last: ChangeRecord;
   /** The record at `since`. */
   readonly before: KeyRecord | undefined;
+  /** The change that replaced `before`. */
+  readonly next: ChangeRecord | undefined;
 }
 
 export interface DifferencesPage {
@@ -42,6 +44,9 @@ export interface DifferencesPage {
 
 type Source = PastSource<Pick<StateReader, "get"> & HeadLists>;
 type Forgotten = Extract<FoundRecord, { kind: "forgotten" }>;
+type Known = Extract<FoundRecord, { kind: "known" }>;
+
+const ABSENT: Known = { kind: "known", record: undefined };
 
 /** In-progress history searches for one key. */
 interface Searches {
@@ -113,29 +118,34 @@ export class PastDifferences {
       const after = this.#searches.after.run(budget);
       if (after?.kind !== "known") return after;
       const last = { key, revision: lastRevision, record: after.record, previousRevision: 0 };
-      return after.record === undefined ? "done" : this.#add(last, undefined, budget);
+      return after.record === undefined ? "done" : this.#add(last, ABSENT, budget);
     }
     const last = events.at(key, lastRevision, budget);
     if (last.revision <= since) return "done";
-    if (since === 0) return this.#add(last, undefined, budget);
+    if (since === 0) return this.#add(last, ABSENT, budget);
     if (last.previousRevision <= since) {
       const replaced = events.replacedBy(last, budget);
       return replaced === "forgotten"
         ? { kind: replaced, since: lastRevision }
-        : this.#add(last, replaced, budget);
+        : this.#add(last, { kind: "known", record: replaced, next: last }, budget);
     }
     const before = this.#searches.before.run(budget);
-    return before?.kind === "known" ? this.#add(last, before.record, budget) : before;
+    return before?.kind === "known" ? this.#add(last, before, budget) : before;
   }
 
-  #add(last: ChangeRecord, before: KeyRecord | undefined, budget: WorkBudget): "done" {
+  #add(last: ChangeRecord, { record: before, next }: Known, budget: WorkBudget): "done" {
     const { since, keysOnly } = this.#query;
     const valueBytes = (before?.value.length ?? 0) + (last.record?.value.length ?? 0);
     budget.spend(valueBytes / BYTES_PER_WORK);
     if (since > 0 && haveSameValue(before, last.record)) return "done";
     this.#bytes += DIFFERENCE_BYTES + last.key.length + (keysOnly ? 0 : valueBytes);
-    if (!keysOnly) this.#differences.push({ last, before });
-    else this.#differences.push({ last: { ...last, record: headOf(last.record) }, before: headOf(before) });
+    if (!keysOnly) this.#differences.push({ last, before, next });
+    else
+      this.#differences.push({
+        last: { ...last, record: headOf(last.record) },
+        before: headOf(before),
+        next,
+      });
     return "done";
   }
 

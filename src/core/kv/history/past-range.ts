@@ -4,6 +4,7 @@ import { concatBytes, equalBytes } from "../../base/bytes.ts";
 import type { KeyRecord } from "../key-record.ts";
 import { type RangeAnswer, RangePage, type RangeQuery } from "../read-range.ts";
 import type { StateReader } from "../state.ts";
+import type { ChangeRecord } from "./change-record.ts";
 import { knownRecords, type RecordLists } from "./known-keys.ts";
 import { type FoundRecord, PastRecord, type PastSource } from "./past-record.ts";
 import type { WorkBudget } from "./work-budget.ts";
@@ -17,6 +18,8 @@ export interface PastRangeQuery extends RangeQuery {
   readonly revision: number;
   /** Selects the keys to read. Defaults to all. */
   readonly includes?: (key: Uint8Array) => boolean;
+  /** Returns the TTL of a record, given the change that has replaced it, if any. */
+  readonly timeLeftOf?: (key: Uint8Array, record: KeyRecord, next?: ChangeRecord) => number | undefined;
 }
 
 type Source = PastSource<StateReader & RecordLists>;
@@ -45,7 +48,7 @@ export class PastRange {
   /** Returns the page, or `forgotten` if one of its records is missing. Returns undefined if the work budget runs out. */
   run(budget: WorkBudget): RangeAnswer | Extract<FoundRecord, { kind: "forgotten" }> | undefined {
     const { state } = this.#source;
-    const { end } = this.#query;
+    const { end, timeLeftOf } = this.#query;
     for (const [key, known] of knownRecords(state, { start: this.#start, end })) {
       const found = this.#find(key, known, budget);
       if (found === undefined) {
@@ -53,7 +56,9 @@ export class PastRange {
         return undefined;
       }
       if (found.kind === "forgotten") return found;
-      if (found.record !== undefined && !this.#page.offer(key, found.record)) return this.#page.answer(true);
+      const { record, next } = found;
+      if (record !== undefined && !this.#page.offer(key, record, timeLeftOf?.(key, record, next)))
+        return this.#page.answer(true);
       budget.spend(KEY_COST);
       if (budget.isSpent) {
         this.#start = concatBytes([key, ZERO_BYTE]);

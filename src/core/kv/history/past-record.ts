@@ -1,6 +1,6 @@
 import type { KeyRecord } from "../key-record.ts";
 import type { StateReader } from "../state.ts";
-import type { EventReader } from "./change-record.ts";
+import type { ChangeRecord, EventReader } from "./change-record.ts";
 import { NextChange } from "./next-change.ts";
 import type { WorkBudget } from "./work-budget.ts";
 
@@ -11,7 +11,8 @@ export interface PastSource<State = Pick<StateReader, "get">> {
 }
 
 export type FoundRecord =
-  | { readonly kind: "known"; readonly record: KeyRecord | undefined }
+  /** `next` is the change that has replaced the record, if any. */
+  | { readonly kind: "known"; readonly record: KeyRecord | undefined; readonly next?: ChangeRecord }
   /** The key existed, but this node lacks that record. Its records are known from revision `since` on. */
   | { readonly kind: "forgotten"; readonly since: number };
 
@@ -36,6 +37,8 @@ export class PastRecord {
     if (next === "none") return { kind: "known", record: state.get(this.key) };
     if (next === "absent") return { kind: "known", record: undefined };
     const record = events.replacedBy(next, budget);
-    return record === "forgotten" ? { kind: "forgotten", since: next.revision } : { kind: "known", record };
+    return record === "forgotten"
+      ? { kind: "forgotten", since: next.revision }
+      : { kind: "known", record, next };
   }
 }

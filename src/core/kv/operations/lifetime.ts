@@ -75,8 +75,8 @@ export function expiryOf(lifetime: Lifetime | undefined, key: Uint8Array, draft:
   return lifetime.newTtlMs === 0 ? undefined : ttlExpiry(lifetime.newTtlMs, draft);
 }
 
-function ttlExpiry(ttlMs: number, { timeMs }: Draft): Expiry {
-  return { kind: "ttl", expiresMs: timeMs + ttlMs };
+function ttlExpiry(ttlMs: number, { ttlStartMs }: Draft): Expiry {
+  return { kind: "ttl", expiresMs: ttlStartMs + ttlMs };
 }
 
 function leaseNotFound(leaseId: number): Failure {

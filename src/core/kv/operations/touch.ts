@@ -24,7 +24,7 @@ export const touch = operation({
     }
     const isOver = expiry !== undefined && expiry.expiresMs <= timeMs;
     const touched = !isOver && draft.get(key) !== undefined;
-    if (touched) draft.touch(key, timeMs + ttlMs);
+    if (touched) draft.touch(key, draft.ttlStartMs + ttlMs);
     return { kind: "result", result: { kind: "touch", revision: draft.revision, touched } };
   },
 });

@@ -10,6 +10,7 @@ import { principalIdField } from "./principal-fields.ts";
 // Watch and key history messages.
 
 const AUTHOR_KINDS: readonly Author["kind"][] = ["principal", "anonymous", "expiry", "lease"];
+const NO_TTL = 1;
 
 export function eventsBody(head: ReplyHead, body: AnswerOf<"events">): kvd.EventsReply.$Properties {
   const { next, skip, wallMs = null, midDelete = null } = body;
@@ -36,7 +37,8 @@ function eventBody(event: EventItem): kvd.Event.$Properties {
   const author = event.author === undefined ? null : wordNumber(AUTHOR_KINDS, event.author.kind);
   const principal = event.author?.kind === "principal" ? event.author.id : null;
   const timeLeft = event.timeLeftMs === undefined ? null : event.timeLeftMs + 1;
-  const { effectiveRevision = null, effectiveMs = null } = event;
+  const { effectiveRevision = null, effectiveMs = null, previousLeftMs } = event;
+  const previousLeft = previousLeftMs === Number.POSITIVE_INFINITY ? NO_TTL : (previousLeftMs ?? -2) + 2;
   return {
     key,
     revision,
@@ -49,10 +51,18 @@ function eventBody(event: EventItem): kvd.Event.$Properties {
     timeLeft,
     effectiveRevision,
     effectiveMs,
+    previousLeft: previousLeft || null,
   };
 }
 
 function eventField(body: kvd.Event.$Properties): EventItem {
+  const event = timedField(body);
+  if (!body.previousLeft) return event;
+  const left = positiveField(body.previousLeft, "time left");
+  return { ...event, previousLeftMs: left === NO_TTL ? Number.POSITIVE_INFINITY : left - 2 };
+}
+
+function timedField(body: kvd.Event.$Properties): EventItem {
   const event = changeField(body);
   if (body.effectiveRevision) {
     const effectiveRevision = positiveField(body.effectiveRevision, "effective revision");

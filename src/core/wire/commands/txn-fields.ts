@@ -21,6 +21,7 @@ const TARGETS: readonly Compare["target"][] = [
   "create-revision",
   "mod-revision",
   "lease",
+  "integer",
 ];
 /** Added to the target of a range compare, so that an older node rejects it instead of comparing a single key. */
 const OVER_RANGE = 64;
@@ -60,7 +61,7 @@ function testBody(
 ): Pick<kvd.Compare.$Properties, "relation" | "value" | "number" | "wideLeaseId"> {
   if (test.target === "exists") return { number: test.exists ? 1 : 0 };
   const relation = wordNumber(RELATIONS, test.relation);
-  return test.target === "value"
+  return "value" in test
     ? { relation, value: test.value }
     : { relation, number: test.number, ...wideIdOf(test) };
 }
@@ -79,7 +80,7 @@ function testField(body: kvd.Compare.$Properties, targetNumber: number): RecordT
     return { target, exists: number === 1 };
   }
   const relation = wordField(RELATIONS, body.relation ?? 0, "relation");
-  if (target === "value") return { target, relation, value: bytesField(body.value) };
+  if (target === "value" || target === "integer") return { target, relation, value: bytesField(body.value) };
   return { target, relation, number, ...wideIdField(body.wideLeaseId) };
 }
 

@@ -1,6 +1,7 @@
 import { Readable } from "node:stream";
 import { hasCode } from "../../../core/base/errors.ts";
 import { LEASES_PAGE_MAX, TTL_MS_MAX } from "../../../core/base/limits.ts";
+import { allKeysOf } from "../../../core/calls/lease-keys.ts";
 import { leaseOwner, mayRead } from "../../../core/kv/access/rights.ts";
 import { etcdLeaseId, leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import type { LeaseItem } from "../../../core/wire/reply-messages.ts";
@@ -89,25 +90,37 @@ async function timeToLive(
   const { lease, revision } = await findLease(ID, call);
   const header = call.header(revision);
   if (lease === undefined) return { header, ID, TTL: -1 };
-  if (keys) demandReadable(lease, call);
   const TTL = Math.floor(lease.timeLeftMs / 1000);
-  return { header, ID, TTL, grantedTTL: secondsOf(lease.ttlMs), keys: keys ? lease.keys : [] };
+  return {
+    header,
+    ID,
+    TTL,
+    grantedTTL: secondsOf(lease.ttlMs),
+    keys: keys ? await readableKeys(lease, call) : [],
+  };
 }
 
-/** The lease and the keys that the caller may read. In an unencrypted cluster, the node does not know its permissions. */
-export async function findLease(id: bigint, { port, options }: EtcdCall) {
+/** The lease with a page of its keys, if the caller may see it. */
+export async function findLease(id: bigint, { port, options }: EtcdCall, keysAfter?: Uint8Array) {
   const [{ rights }, from] = [options, leaseIdsOf(id).leaseId];
-  const { leases, revision } = await port.read({ kind: "leases", from, limit: 1, keysMax: LEASES_PAGE_MAX });
+  const page = { from, limit: 1, keysMax: LEASES_PAGE_MAX, ...(keysAfter && { keysAfter }) };
+  const { leases, revision } = await port.read({ kind: "leases", ...page });
   const owner = rights && leaseOwner(rights, false);
-  const found = leases.find((one) => one.id === from && (owner === undefined || one.owner === owner));
-  const keys = found?.keys.filter((key) => !rights || mayRead(rights, key)) ?? [];
-  return { lease: found && { ...found, keys }, revision };
+  const lease = leases.find((one) => one.id === from && (owner === undefined || one.owner === owner));
+  return { lease, revision };
 }
 
-/** The store omits keys that the caller may not read, whereas etcd rejects the request. */
-function demandReadable({ keys, keyCount }: LeaseItem, { rights }: EtcdCall): void {
-  if (rights?.role === "none" && keys.length < Math.min(keyCount, LEASES_PAGE_MAX))
-    throw etcdError("permissionDenied");
+/**
+ * The store omits keys that the caller may not read, whereas etcd rejects the request of such a user. In an unencrypted
+ * cluster, the node does not know the caller's permissions.
+ */
+async function readableKeys(lease: LeaseItem, call: EtcdCall): Promise<readonly Uint8Array[]> {
+  const { rights } = call.options;
+  const all = await allKeysOf(lease, async (after) => (await findLease(BigInt(lease.id), call, after)).lease);
+  const keys = all.filter((key) => !rights || mayRead(rights, key));
+  const isShort = lease.keys.length < Math.min(lease.keyCount, LEASES_PAGE_MAX) || keys.length < all.length;
+  if (rights?.role === "none" && isShort) throw etcdError("permissionDenied");
+  return keys;
 }
 
 /** A restricted kvd user gets its own leases. As in etcd, an etcd user gets all, if it may read the keys of every lease. */
@@ -117,7 +130,7 @@ async function list(call: EtcdCall): Promise<LeaseLeasesResponse> {
   const isLimited = rights !== undefined && owner === undefined && leaseOwner(rights, true) !== undefined;
   const check = async ({ id, keyCount }: LeaseItem): Promise<void> => {
     const { lease } = keyCount === 0 ? {} : await findLease(BigInt(id), call);
-    if (lease !== undefined) demandReadable(lease, call);
+    if (lease !== undefined) await readableKeys(lease, call);
   };
   const leases: LeaseStatus[] = [];
   for (let from = 0; ; ) {

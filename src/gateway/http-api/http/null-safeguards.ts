@@ -1,12 +1,7 @@
 import type { JsonTokens } from "../../../core/kv/arguments/json-tokens.ts";
 
 /** Fields that protect a write. One of each group is enough. */
-const SAFEGUARDS = [
-  ["compare"],
-  ["lease", "ttl", "keep_ttl", "keep_lease"],
-  ["start", "prefix", "key"],
-  ["end", "prefix", "key"],
-];
+const SAFEGUARDS = [["compare"], ["lease", "ttl", "keep_ttl", "keep_lease"]];
 
 /** The first warning about each request body. */
 const WARNINGS = new WeakMap<JsonTokens, string>();

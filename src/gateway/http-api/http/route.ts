@@ -108,7 +108,7 @@ export type AnswerBody =
   | { readonly kind: "bytes"; readonly type: string; readonly bytes: Uint8Array }
   | { readonly kind: "text"; readonly text: string }
   /** Streamed with backpressure. */
-  | { readonly kind: "stream"; readonly type: string; readonly chunks: AsyncIterable<string> };
+  | { readonly kind: "stream"; readonly type: string; readonly chunks: AsyncIterable<string | Uint8Array> };
 
 export interface Answer {
   readonly status: number;

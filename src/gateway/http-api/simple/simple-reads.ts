@@ -3,11 +3,12 @@ import { consistentPages } from "../../../client/past/consistent-pages.ts";
 import type { RangePage } from "../../../client/replies.ts";
 import { present } from "../../../core/base/assert.ts";
 import { hasCode } from "../../../core/base/errors.ts";
+import { keyText } from "../../../core/kv/key-text.ts";
 import { headersOf, json } from "../http/answer.ts";
 import { KEY, PAST_PARAMETERS, pastOf, READ_PARAMETERS } from "../http/common-parameters.ts";
 import { notFound } from "../http/http-error.ts";
 import { JSON_MEDIA_TYPE, preferredType } from "../http/json-fields.ts";
-import { checkedKey, intervalField, itemOf, touchKey } from "../http/keys.ts";
+import { checkedKey, intervalField, intervalOptions, itemOf, touchKey } from "../http/keys.ts";
 import { base64Text, showOctets, utf8Text } from "../http/octets.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import { BASE64, COUNT, FLAG, FULL_ITEM, jsonContent, list, object, TEXT } from "../http/schemas.ts";
@@ -32,7 +33,7 @@ export const SIMPLE_READS: readonly Route[] = [
         kind: "integer",
         min: 1,
         max: KEYS_MAX,
-        describe: "the maximum number of keys to return; 10,000 by default",
+        describe: "the maximum number of keys to return; by default 10,000 in JSON, and all in plain text",
       },
       {
         name: "encoding",
@@ -87,16 +88,17 @@ export const SIMPLE_READS: readonly Route[] = [
 
 function planKeys({ query, headers }: Input): Plan {
   const { start, end } = intervalField(query);
-  const limit = query.integer("limit", 1, KEYS_MAX) ?? KEYS_MAX;
+  const limit = query.integer("limit", 1, KEYS_MAX);
   const isBase64 = query.choice("encoding", ["utf-8", "base64"]) === "base64";
   const isText = preferredType(headers.accept, JSON_MEDIA_TYPE, "text/plain") === "text/plain";
   return {
     touches: [{ access: "read", start, end }],
     act: async ({ client, read }) => {
-      const options = { ...read("sequential"), ...(end === undefined ? {} : { end }), keysOnly: true };
-      const page = await wholePage(client, { ...options, start, limit });
+      const options = { ...read("sequential"), ...intervalOptions({ start, end }), keysOnly: true };
+      if (isText && limit === undefined) return allAsText(client, { ...options, limit: KEYS_MAX }, isBase64);
+      const page = await wholePage(client, { ...options, limit: limit ?? KEYS_MAX });
+      if (isText) return textOf(page, isBase64);
       const keys = page.items.map(({ key }) => key);
-      if (isText) return textOf(keys, page, isBase64);
       const listed = isBase64
         ? { keys_b64: keys.map(base64Text) }
         : { keys: keys.map((key) => utf8Text(key) ?? { key_b64: base64Text(key) }) };
@@ -123,15 +125,37 @@ async function wholePage(client: Context["client"], options: RangeOptions & { li
   return { ...present(pages[0], "a range has a page"), items, more } satisfies RangePage;
 }
 
-function textOf(keys: readonly Uint8Array[], page: RangePage, isBase64: boolean): Answer {
-  const lines = keys.map((key) => (isBase64 ? base64Text(key) : Buffer.from(key).toString("latin1")));
-  const text = lines.map((line) => `${line}\n`).join("");
-  const type = "text/plain; charset=utf-8";
+/** Plain text has no place for a sign that more keys follow. A failure midway closes the connection. */
+async function allAsText(
+  client: Context["client"],
+  options: RangeOptions,
+  isBase64: boolean,
+): Promise<Answer> {
+  const pages = consistentPages(client, options, Number.POSITIVE_INFINITY);
+  const first = present((await pages.next()).value, "a range has a page");
+  if (!first.more) return textOf(first, isBase64);
+  async function* chunks(): AsyncIterable<Uint8Array> {
+    yield linesOf(first, isBase64);
+    for await (const page of pages) yield linesOf(page, isBase64);
+  }
+  return {
+    status: 200,
+    headers: headersOf(first),
+    body: { kind: "stream", type: "text/plain", chunks: chunks() },
+  };
+}
+
+function textOf(page: RangePage, isBase64: boolean): Answer {
   return {
     status: 200,
     headers: { ...headersOf(page), ...(page.more && { "Kvd-More": "true" }) },
-    body: { kind: "bytes", type, bytes: Buffer.from(text, "latin1") },
+    body: { kind: "bytes", type: "text/plain; charset=utf-8", bytes: linesOf(page, isBase64) },
   };
+}
+
+function linesOf({ items }: RangePage, isBase64: boolean): Uint8Array {
+  const lines = items.map(({ key }) => `${isBase64 ? base64Text(key) : keyText(key)}\n`);
+  return Buffer.from(lines.join(""), "latin1");
 }
 
 function planGet(input: Input): Plan {

@@ -86,7 +86,7 @@ export const LEASE_ROUTES: readonly Route[] = [
     parameters: READ_PARAMETERS,
     document: {
       tag: TAG,
-      summary: "Returns a lease, with the names of its first 1,000 keys.",
+      summary: "Returns a lease, with the names of its keys.",
       path: PATH,
       replies: { 200: jsonContent("the lease", object({ ...LEASE, keys: KEYS })), 404: ABSENT },
     },

@@ -11,14 +11,15 @@ import type { TxnAnswer, TxnReply } from "../../../client/replies.ts";
 import { present } from "../../../core/base/assert.ts";
 import { TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../../core/base/limits.ts";
 import { choiceOf } from "../../../core/base/text/choice.ts";
-import type { Json } from "../../../core/kv/arguments/json-text.ts";
+import { parseDecimal } from "../../../core/kv/arguments/decimal.ts";
+import { type Json, printJson } from "../../../core/kv/arguments/json-text.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { choiceAccess } from "../../../core/kv/operations/txn/txn-steps.ts";
 import { json, replayHeaders } from "../http/answer.ts";
 import { tooMany } from "../http/body.ts";
 import { CHANGE_PARAMETERS } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
-import { JsonFields } from "../http/json-fields.ts";
+import { isString, JsonFields } from "../http/json-fields.ts";
 import { checkedKey, checkedValue, headOf, intervalField, lifetimeField, newTtlField } from "../http/keys.ts";
 import { octetsField } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
@@ -34,6 +35,7 @@ const COMPARE = object({
   ...INTERVAL,
   "exists?": FLAG,
   ...octets("value"),
+  "value?": { oneOf: [TEXT, { type: "integer" }] },
   "version?": COUNT,
   "revision?": COUNT,
   "create_revision?": COUNT,
@@ -197,12 +199,20 @@ function testOf(fields: JsonFields, where: string): TxnTest {
     if (is !== "=") throw badRequest(`${where}: a compare cannot have both 'exists' and 'is'`);
     return { exists: fields.need(fields.flag("exists"), target) };
   }
-  if (target === "value") return { value: fields.need(fields.bytes("value"), target), is };
+  if (target === "value") return { value: comparedValue(fields, where), is };
   if (target === "lease") return { ...fields.need(fields.leaseIds(target, 0), target), is };
   const number = fields.need(fields.integer(target, 0, Number.MAX_SAFE_INTEGER), target);
   if (target === "version") return { version: number, is };
   if (target === "revision") return { revision: number, is };
   return { createRevision: number, is };
+}
+
+function comparedValue(fields: JsonFields, where: string): Uint8Array | bigint {
+  const value = fields.json("value");
+  if (value === undefined || isString(value)) return fields.need(fields.bytes("value"), "value");
+  const number = parseDecimal(printJson(value));
+  if (number === undefined) throw badRequest(`${where}.value must be a string or a 64-bit integer`);
+  return number;
 }
 
 /** Undefined if no range is specified. */
@@ -221,7 +231,9 @@ function stepOf(item: Json, where: string, tally: Tally): TxnDo {
     const range = rangeOf(fields);
     if (range === undefined)
       throw badRequest(`${where}: no range specified; pass a prefix, or start and end`);
-    return op === "range" ? rangeStep(range, fields) : { deleteRange: range };
+    if (op === "range") return rangeStep(range, fields);
+    refuseNullBound(fields, where);
+    return { deleteRange: range };
   }
   const key = checkedKey(fields.need(fields.bytes("key"), "key"), "");
   if (op === "get") return { get: key };
@@ -229,6 +241,16 @@ function stepOf(item: Json, where: string, tally: Tally): TxnDo {
   if (op === "delete") return { delete: key, previous };
   if (op === "put") return { put: key, previous, ...putParts(fields, where) };
   return { ...modificationOf(askedInJson(fields)), modify: key, previous, ...newTtlField(fields) };
+}
+
+/** Encoders write null for an unset field, but `jq` also does for a misspelled one, and the delete would have no bound. */
+function refuseNullBound(fields: JsonFields, where: string): void {
+  if (fields.bytes("prefix") !== undefined) return;
+  for (const name of ["start", "end"])
+    if ((fields.has(name) || fields.has(`${name}_b64`)) && fields.bytes(name) === undefined)
+      throw badRequest(
+        `${where}.${name} is null, which would delete all keys up to the ${name} of the store; pass a key, or omit ${name} if you intend that`,
+      );
 }
 
 function rangeStep(range: IntervalOptions, fields: JsonFields): TxnDo {

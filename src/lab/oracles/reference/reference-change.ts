@@ -57,7 +57,7 @@ function unboundedValue(change: Change, present: KeyRecord | undefined): Uint8Ar
   }
 }
 
-function numberOf(value: Uint8Array): bigint {
+export function numberOf(value: Uint8Array): bigint {
   const text = value.length > 20 ? "" : keyText(value);
   if (!NUMBER.test(text)) throw new Refused("bad_value");
   return inBounds(BigInt(text));

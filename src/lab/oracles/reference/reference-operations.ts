@@ -1,6 +1,6 @@
 import { AssertionError, unreachable } from "../../../core/base/assert.ts";
 import { compareBytes, EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
-import { CLUSTER_0_3, CLUSTER_0_9 } from "../../../core/base/cluster-version.ts";
+import { CLUSTER_0_3, CLUSTER_0_9, CLUSTER_0_13 } from "../../../core/base/cluster-version.ts";
 import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import type {
   Choice,
@@ -17,7 +17,7 @@ import type { KeyInterval, KeyRecord } from "../../../core/kv/key-record.ts";
 import { keyText, textBytes } from "../../../core/kv/key-text.ts";
 import type { Expiry, Lease } from "../../../core/kv/state.ts";
 import { changeAccess, countingAccess } from "./reference-access.ts";
-import { changedValue } from "./reference-change.ts";
+import { changedValue, numberOf } from "./reference-change.ts";
 import { clearRange } from "./reference-clearing.ts";
 import { endLease } from "./reference-expiry.ts";
 import { conflictWith, type ReferenceOutcome, Refused } from "./reference-refusal.ts";
@@ -317,7 +317,7 @@ function grant(store: ReferenceStore, operation: OperationOf<"lease-grant">): Re
   const { ttlMs, owner } = operation;
   let { leaseId } = operation;
   if (leaseId === 0) {
-    leaseId = store.lastLeaseId + 1;
+    leaseId = Math.max(store.lastLeaseId, store.clusterVersion >= CLUSTER_0_13 ? 1e12 : 0) + 1;
     while (store.leases.has(leaseId)) leaseId += 1;
     store.lastLeaseId = leaseId;
   }
@@ -424,6 +424,10 @@ function isSo(compare: RecordTest, present: KeyRecord | undefined): boolean {
     case "value":
       if (present === undefined) return compare.relation === "!=";
       return isRelated(compareBytes(present.value, compare.value), compare.relation, 0);
+    case "integer": {
+      if (present === undefined) return compare.relation === "!=";
+      return isRelated(Number(numberOf(present.value) - numberOf(compare.value)), compare.relation, 0);
+    }
     case "version":
       return isRelated(present?.version ?? 0, compare.relation, compare.number);
     case "create-revision":

@@ -30,7 +30,6 @@ t.test("ls fails if that state is compacted", async (t) => {
   t.match(await whileRenaming(t, ["ls"], true), { status: 5, names: ["a"], stderr: /compacted/ });
 });
 
-t.test("export says when it may mix states", async (t) => {
-  t.notMatch((await cluster.kvcli("export")).stderr, /changed/);
-  t.match(await whileRenaming(t, ["export"]), { status: 0, stderr: /changed during the export/ });
+t.test("export shows one state", async (t) => {
+  t.match(await whileRenaming(t, ["export"]), { status: 0, names: ["a"] });
 });

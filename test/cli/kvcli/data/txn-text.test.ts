@@ -170,3 +170,11 @@ t.test("ranges, leases, kept parts and nested transactions have a form", async (
   t.throws(() => parseTxn("if exists(a) then get a end"), /only after a nested 'if'/);
   t.throws(() => parseTxn(`then ${"if exists(a) then ".repeat(17)}`), /16 nested levels/);
 });
+
+t.test("after < and >, an unquoted integer is a number", async (t) => {
+  const compared = (test: string) =>
+    Reflect.get(parseTxn(`if value(a)${test} then del a`).if?.[0] ?? {}, "value");
+  t.strictSame([" < 5", ">-7"].map(compared), [5n, -7n]);
+  t.same(["<'5'", "=5", ">five"].map(compared), ["5", "5", "five"].map(bytes));
+  t.throws(() => compared("<0.5"), /quote it/);
+});

@@ -1,8 +1,10 @@
 import t from "tap";
 import { assert, present } from "../../../../src/core/base/assert.ts";
-import { type GroupId, ROOT_GROUP } from "../../../../src/core/base/ids.ts";
+import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
+import { ballot, type GroupId, nodeId, ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { encodeShape } from "../../../../src/core/base/shape.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
+import { encodeBindings } from "../../../../src/core/kv/exactly-once/bindings.ts";
 import type { CommandOutcome } from "../../../../src/core/kv/outcome.ts";
 import { ALL_HOME, type Move } from "../../../../src/core/kv/shards/map.ts";
 import { MAP_CHANGES, type MapChange } from "../../../../src/core/kv/shards/map-change.ts";
@@ -19,7 +21,7 @@ import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
 import { fc } from "../../../framework/fast-check.ts";
 import { nodesUpTo } from "../../../framework/fixtures/shard-maps.ts";
 import { code } from "../../../framework/fixtures/test-bench.ts";
-import { batch, del, put, putAll, text } from "../../../framework/fixtures/test-state.ts";
+import { batch, command, del, put, putAll, text } from "../../../framework/fixtures/test-state.ts";
 
 const crypto = new SystemCrypto();
 const TARGET = 1 as GroupId;
@@ -111,6 +113,28 @@ t.test("a copy is exact when keys, changes and results each fill several pages",
   t.ok(equalData(target.rows.keys, keys));
   t.match(target.machine, { keyCount: 2100, tableSize: results });
   t.same([home.machine.keyCount, home.machine.ownedShards.map.move], [0, undefined]);
+});
+
+t.test("in a shard group, a deposed leader's TTL counts from its own timestamp", async (t) => {
+  const moving = new Moving();
+  moving.advance(100);
+  const { target } = moving;
+  const write = (stampMs: number, round: number, key: string): void => {
+    const timed = { ...put(key, ""), lifetime: { kind: "ttl", ttlMs: 1000 } } as const;
+    target.apply({
+      ...batch(stampMs, command(timed, { sequence: 1000 + stampMs, deadlineMs: 60_000 })),
+      stampBallot: ballot(round, nodeId(1)),
+      clusterVersion: CLUSTER_LATEST,
+      bindings: encodeBindings([{ principal: "", hash: "h".repeat(32) }]),
+    });
+  };
+  write(100, 2, "p/successor");
+  write(5000, 1, "p/recovered");
+  t.equal(target.machine.timeMs, 100);
+  write(5999, 3, "p/later");
+  t.ok(target.reader.get(text("p/recovered")));
+  write(6001, 3, "p/later");
+  t.notOk(target.reader.get(text("p/recovered")));
 });
 
 t.test("a garbled step or change ends no node, now or at its next start", async () => {

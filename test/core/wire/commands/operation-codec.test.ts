@@ -53,10 +53,10 @@ t.test("unknown parts from a newer client are refused with a reason", async (t) 
           .uint32(8 + 2)
           .fork()
           .uint32(16)
-          .uint32(7)
+          .uint32(8)
           .ldelim(),
       ),
-      /target 7 is not known/,
+      /target 8 is not known/,
     ],
     [
       written(6, (writer) =>

@@ -107,3 +107,15 @@ t.test("a user gets the list, and a lease's keys, only if it may read them all",
   await api.wait(api.client.revokeLease(2));
   t.same((await api.ask("Lease.LeaseLeases", {})).leases, [{ ID: 1n }]);
 });
+
+t.test("TimeToLive lists all keys of a lease", async (t) => {
+  const api = await SimulatedEtcdApi.with(t);
+  const { ID } = await api.ask("Lease.LeaseGrant", { TTL: 600 });
+  for (let part = 0; part < 15; part++) {
+    const puts = Array.from({ length: 100 }, (_, at) => ({
+      requestPut: { key: bytes(`${part}/${at}`), lease: ID },
+    }));
+    await api.ask("KV.Txn", { success: puts });
+  }
+  t.equal((await api.ask("Lease.LeaseTimeToLive", { ID, keys: true })).keys.length, 1_500);
+});

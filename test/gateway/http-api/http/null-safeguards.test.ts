@@ -27,3 +27,17 @@ t.test("the error for an unknown field lists each valid field once", async (t) =
   t.ok(names?.includes("key"), text);
   t.same(names, [...new Set(names)]);
 });
+
+t.test("a null bound refuses a range delete, unless a prefix bounds it", async (t) => {
+  const { ask } = simulatedGateway(t);
+  await ask("POST /kv/set-multi", { body: '{"a":"1","b":"10","c":"3"}' });
+  const run = (step: string) => ask("POST /v1/batch", { body: `{"operations":[{${step}}]}` });
+  for (const bounds of ['"start":"a","end":null', '"start":null,"end":"c"', '"start":"a","end_b64":null'])
+    t.match(await run(`"op":"delete-range",${bounds}`), { status: 400, text: /is null/ }, bounds);
+  t.match(await run('"op":"range","start":"a","end":null'), { status: 200 });
+  for (const bounds of ['"prefix":"a","start":null,"end":null', '"prefix":null,"start":"c"'])
+    t.match((await run(`"op":"delete-range",${bounds}`)).json, { answers: [{ deleted: 1 }] }, bounds);
+  const below = async (value: string) =>
+    (await ask("POST /v1/txn", { body: `{"compare":[{"key":"b","is":"<","value":${value}}]}` })).status;
+  t.same([await below("5"), await below("11"), await below('"5"'), await below("1.5")], [409, 200, 200, 400]);
+});

@@ -107,6 +107,17 @@ t.test("after never widens a prefix", async (t) => {
   t.match((await ask("GET /kv/keys?prefix=c/&after=a")).json, { keys: ["c/1"], count: 1 });
 });
 
+t.test("the text form lists all keys unless it has a limit", async (t) => {
+  const { ask, world } = simulatedGateway(t);
+  const client = world.client();
+  for (const part of "abc")
+    await world.resolve(
+      client.putAll(Array.from({ length: 3_500 }, (_, at) => [`${part}${at}`, ""] as const)),
+    );
+  const { text } = await ask("GET /kv/keys", { headers: { accept: "text/plain" } });
+  t.equal(new Set(text.trimEnd().split("\n")).size, 10_500);
+});
+
 t.test("a list of several pages shows one state, and its text form says when it is cut", async (t) => {
   const { ask, world, nodes } = simulatedGateway(t);
   const client = world.client();

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
+import { revisionIn } from "../../../../src/client/past/revisions.ts";
 import { keyText } from "../../../../src/core/kv/key-text.ts";
 import { Volume } from "../../../../src/lab/disk/volume.ts";
 import { withScratch } from "../../../../src/system/files/scratch.ts";
@@ -67,7 +68,7 @@ t.test(
     await ended(Promise.all(keys.map((key) => client.put(key, "new"))));
     await touch(1);
     for (const { id } of (await ended(client.shards.view())).map.groups)
-      await ended(client.shards.operator(id).compact(Number.MAX_SAFE_INTEGER));
+      await ended(client.shards.operator(id).compact(revisionIn(await ended(client.revisions()), id)));
     t.has((await backUp(1)).full, { after_gap: false }, "a new group keeps its history for the backup");
     await touch(2);
     const { full, last } = await backUp(2);

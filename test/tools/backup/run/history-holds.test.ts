@@ -8,8 +8,6 @@ import { HistoryHolds } from "../../../../src/tools/backup/run/history-holds.ts"
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 import { TrialDisk } from "../../../framework/storage/trial-disk.ts";
 
-const ALL = Number.MAX_SAFE_INTEGER;
-
 function backedUp(members: number) {
   const world = virtualCluster(members);
   const { client, ended, cluster } = world;
@@ -29,7 +27,13 @@ function backedUp(members: number) {
     return { context, run: () => ended(new Cycles(context).next()) };
   }
   const put = async (key = "key") => (await ended(client.put(key, "v", { timeoutMs: 30_000 }))).revision;
-  return { ...world, notes, backup, put, compactAll: () => ended(client.operator.compact(ALL)) };
+  return {
+    ...world,
+    notes,
+    backup,
+    put,
+    compactAll: async () => ended(client.operator.compact((await ended(client.floor())).revision)),
+  };
 }
 
 t.test("the history stays for the slowest of several backups, also under a new leader", async (t) => {
@@ -102,7 +106,7 @@ t.test("a backup that makes its first copy holds the changes that follow", async
   const addGeneration = context.writer.addGeneration.bind(context.writer);
   context.writer.addGeneration = async (...given) => {
     await client.put("during", "v");
-    await client.compact(ALL);
+    await client.compact((await client.floor()).revision);
     return addGeneration(...given);
   };
   t.has(await run(), { changes: 1 });

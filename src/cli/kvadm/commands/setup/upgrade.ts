@@ -2,6 +2,7 @@ import type { Client } from "../../../../client/client.ts";
 import {
   CLUSTER_0_9,
   CLUSTER_0_12,
+  CLUSTER_0_13,
   CLUSTER_LATEST,
   releaseOf,
 } from "../../../../core/base/cluster-version.ts";
@@ -38,6 +39,9 @@ const ENABLED = [
   [CLUSTER_0_9, "rejection of a fencing token whose lock key was overwritten"],
   [CLUSTER_0_9, "backup monitoring that continues after a cluster is restored"],
   [CLUSTER_0_12, "shard groups that regain their size after the cluster has shrunk"],
+  [CLUSTER_0_13, "numeric comparisons with < and > in transactions"],
+  [CLUSTER_0_13, "a history that keeps the TTL of every replaced key, for restores and exports"],
+  [CLUSTER_0_13, "lease ids that etcdctl cannot mistake for one another"],
   [
     CLUSTER_LATEST,
     `data format ${FORMAT_VERSION} and the rules of ${RELEASE}, on which the next release builds`,

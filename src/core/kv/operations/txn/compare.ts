@@ -1,15 +1,19 @@
 import { unreachable } from "../../../base/assert.ts";
 import { compareBytes } from "../../../base/bytes.ts";
+import { parseDecimal } from "../../arguments/decimal.ts";
 import type { RecordTest, Relation } from "../../arguments/operation-parts.ts";
 import type { KeyHead, KeyRecord } from "../../key-record.ts";
 import { etcdLeaseId } from "../../lease-id.ts";
 
-/** Evaluates a compare against a key. Only value and lease compares read the full record. */
+/**
+ * Evaluates a compare against a key. Only compares of the value or the lease read the full record. Undefined if the
+ * compare needs an integer, and the value is not one.
+ */
 export function holds(
   compare: RecordTest,
   present: KeyHead | undefined,
   read: () => KeyRecord | undefined,
-): boolean {
+): boolean | undefined {
   switch (compare.target) {
     case "exists":
       return compare.exists === (present !== undefined);
@@ -18,6 +22,13 @@ export function holds(
       return record === undefined
         ? compare.relation === "!="
         : related(compareBytes(record.value, compare.value), compare.relation);
+    }
+    case "integer": {
+      const record = read();
+      if (record === undefined) return compare.relation === "!=";
+      const [stored, given] = [parseDecimal(record.value), parseDecimal(compare.value)];
+      if (stored === undefined || given === undefined) return undefined;
+      return related(Number(stored - given), compare.relation);
     }
     case "version":
       return related((present?.version ?? 0) - compare.number, compare.relation);

@@ -64,7 +64,7 @@ export function txnBytes(txn: Txn): number {
 }
 
 function compareBytes(compare: Compare): number {
-  const valueBytes = compare.target === "value" ? compare.value.length : 0;
+  const valueBytes = "value" in compare ? compare.value.length : 0;
   if ("key" in compare) return compare.key.length + valueBytes;
   return compare.range.start.length + (compare.range.end?.length ?? 0) + valueBytes;
 }
@@ -79,7 +79,7 @@ function firstOf<T>(items: readonly T[], reason: (item: T) => Failure | undefine
 
 function invalidCompareReason(compare: Compare): Failure | undefined {
   const invalid = "key" in compare ? invalidKeyReason(compare.key) : invalidRangeReason(compare.range);
-  return invalid ?? (compare.target === "value" ? invalidValueReason(compare.value) : undefined);
+  return invalid ?? ("value" in compare ? invalidValueReason(compare.value) : undefined);
 }
 
 function invalidStepReason(step: TxnStep): Failure | undefined {

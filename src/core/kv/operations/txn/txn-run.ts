@@ -76,6 +76,11 @@ function pastLimit(reason: string): Refused {
   return new Refused(failure("bad_value", "not_applied", `the transaction was not applied: ${reason}`));
 }
 
+function notInteger(key: Uint8Array): never {
+  const message = `${shownKey(key)} is compared with a number, but is not a signed 64-bit integer in decimal text`;
+  throw new Refused(failure("bad_value", "not_applied", message));
+}
+
 /** A running transaction and its remaining work budget. Methods throw Refused. */
 class TxnRun {
   readonly #draft: Draft;
@@ -102,7 +107,7 @@ class TxnRun {
     for (const compare of compares) {
       succeeded =
         "key" in compare
-          ? holds(compare, draft.head(compare.key), () => draft.get(compare.key))
+          ? (holds(compare, draft.head(compare.key), () => draft.get(compare.key)) ?? notInteger(compare.key))
           : yield* this.#holdsInRange(compare);
       if (!succeeded) break;
       if (draft.mustPause()) yield;
@@ -132,13 +137,13 @@ class TxnRun {
         yield;
         continue;
       }
-      const [, record] = item;
+      const [key, record] = item;
       this.#visit(record);
-      if (!holds(compare, record, () => record)) return false;
+      if (!(holds(compare, record, () => record) ?? notInteger(key))) return false;
       if (compare.target === "exists") return true;
       isEmpty = false;
     }
-    return !isEmpty || holds(compare, undefined, () => undefined);
+    return !isEmpty || holds(compare, undefined, () => undefined) === true;
   }
 
   #step(step: PlainStep | Chosen): StepAnswer | Pausable<StepAnswer> {

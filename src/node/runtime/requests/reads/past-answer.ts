@@ -1,8 +1,10 @@
 import { unreachable } from "../../../../core/base/assert.ts";
 import type { Bounds } from "../../../../core/base/bounds.ts";
+import { hasRule } from "../../../../core/base/cluster-version.ts";
 import { compacted, type Failure, failure } from "../../../../core/base/errors.ts";
+import type { Clock } from "../../../../core/base/seams.ts";
 import { badRequest } from "../../../../core/kv/arguments/invalid-reasons.ts";
-import type { EventReader } from "../../../../core/kv/history/change-record.ts";
+import type { ChangeRecord, EventReader } from "../../../../core/kv/history/change-record.ts";
 import { PastChanges } from "../../../../core/kv/history/past-changes.ts";
 import { type CountQuery, PastCount } from "../../../../core/kv/history/past-count.ts";
 import { PastDifferences } from "../../../../core/kv/history/past-differences.ts";
@@ -12,7 +14,7 @@ import { RecentCount } from "../../../../core/kv/history/recent-count.ts";
 import type { UsageQuestion } from "../../../../core/kv/history/usage.ts";
 import { UsageSum } from "../../../../core/kv/history/usage-sum.ts";
 import type { WorkBudget } from "../../../../core/kv/history/work-budget.ts";
-import type { KeyInterval } from "../../../../core/kv/key-record.ts";
+import type { KeyInterval, KeyRecord } from "../../../../core/kv/key-record.ts";
 import { withoutValues } from "../../../../core/kv/keys-only.ts";
 import type { Machine } from "../../../../core/kv/machine.ts";
 import { isInScope } from "../../../../core/kv/shards/shard.ts";
@@ -21,6 +23,7 @@ import { etcdPage } from "../../../../core/wire/clients/etcd-page.ts";
 import type { EventItem, ReplyBody } from "../../../../core/wire/reply-messages.ts";
 import type { Consistency, Routing } from "../../../../core/wire/request-messages.ts";
 import { eventBytes, eventItem, isPageFull } from "../watches/watch-page.ts";
+import { type ExpirySource, lifetimeOf } from "./read-answer.ts";
 import type { ReadRequest } from "./waiting-reads.ts";
 
 /** If the caller specified no revision, a later one can replace the compacted one. The client retries automatically. */
@@ -33,8 +36,9 @@ export interface PastAnswer {
 }
 
 /** The rows used to serve historical reads. */
-export interface PastAnswerSource extends PastSource<AppliedState> {
-  readonly machine: Pick<Machine, "floor" | "expiries" | "ownedShards">;
+export interface PastAnswerSource extends PastSource<AppliedState>, ExpirySource {
+  readonly machine: Pick<Machine, "floor" | "expiries" | "ownedShards" | "clusterVersion">;
+  readonly clock: Pick<Clock, "wallMs">;
   readonly bounds: Bounds;
 }
 
@@ -88,9 +92,15 @@ function recordAnswer({ key, revision, consistency }: GetRequest, source: PastAn
 function rangeAnswer(request: RangeRequest, source: PastAnswerSource): PastAnswer {
   const { revision, consistency } = request;
   const state = request.keysOnly ? withoutValues(source.state, source.machine.expiries) : source.state;
+  const timeLeftOf = (key: Uint8Array, record: KeyRecord, next?: ChangeRecord): number | undefined => {
+    if (next === undefined)
+      return source.machine.expiries.size === 0 ? undefined : lifetimeOf(key, source).timeLeftMs;
+    const leftMs = replacedLeftMs(record, next, source);
+    return Number.isFinite(leftMs) ? leftMs : undefined;
+  };
   const search = new PastRange(
     { state, events: source.events },
-    { ...request, ...inScope(request) },
+    { ...request, ...inScope(request), ...(!request.forEtcd && { timeLeftOf }) },
     source.bounds,
   );
   return {
@@ -106,6 +116,22 @@ function rangeAnswer(request: RangeRequest, source: PastAnswerSource): PastAnswe
         : { kind: "range", items, more };
     },
   };
+}
+
+/**
+ * How long a replaced record would still live by its own TTL: 0 once that has passed, and Infinity if it had none.
+ * Before format 26, only the put of a record has its TTL, so this is undefined if that put is compacted or in another group.
+ */
+function replacedLeftMs(record: KeyRecord, next: ChangeRecord, source: PastAnswerSource): number | undefined {
+  const { machine, events, clock } = source;
+  const leftUntil = (expiryMs: number): number => Math.max(0, Math.ceil(expiryMs - clock.wallMs()));
+  if (next.replacedExpiryMs !== undefined) return leftUntil(next.replacedExpiryMs);
+  const hasPut = record.modRevision > events.compacted && machine.ownedShards.encoded === undefined;
+  if (!hasPut) return hasRule(machine.clusterVersion, "replaced-ttls") ? Number.POSITIVE_INFINITY : undefined;
+  const { wallMs = 0, timeLeftMs } = events.at(next.key, record.modRevision);
+  return timeLeftMs === undefined || record.leaseId !== 0
+    ? Number.POSITIVE_INFINITY
+    : leftUntil(wallMs + timeLeftMs);
 }
 
 function isList(request: RangeRequest | CountRequest | ListRequest): request is ListRequest {
@@ -157,9 +183,11 @@ function differencesAnswer(request: RangeRequest, since: number, source: PastAns
       if (found === undefined) return undefined;
       if (found.kind === "forgotten") return failed(compacted(since || revision, found.since));
       const { differences, nextKey } = found;
-      const items = differences.map(({ last, before }) =>
-        eventItem(last, before, (one) => events.authorOf(one)),
-      );
+      const items = differences.map(({ last, before, next }) => {
+        const item = eventItem(last, before, (one) => events.authorOf(one));
+        const previousLeftMs = before && next && replacedLeftMs(before, next, source);
+        return previousLeftMs === undefined ? item : { ...item, previousLeftMs };
+      });
       return { kind: "history", events: items, more: nextKey !== undefined, ...(nextKey && { nextKey }) };
     },
   };

@@ -158,16 +158,21 @@ function visibleMap({ role, prefix: own, grants }: Rights, map: ShardMap): Shard
   };
 }
 
-function lifetimeOf(key: Uint8Array, source: ReadSource): { readonly timeLeftMs?: number } {
+/** What the time left of a key depends on. */
+export interface ExpirySource extends Pick<ReadSource, "time"> {
+  readonly machine: Pick<Machine, "expiries">;
+}
+
+export function lifetimeOf(key: Uint8Array, source: ExpirySource): { readonly timeLeftMs?: number } {
   const expiry = source.machine.expiries.of(keyText(key));
   return expiry === undefined ? {} : { timeLeftMs: timeLeft(endOf(expiry, source), source) };
 }
 
-function endOf(expiry: Expiry, { machine }: ReadSource): number {
+function endOf(expiry: Expiry, { machine }: ExpirySource): number {
   return expiry.kind === "ttl" ? expiry.expiresMs : (machine.expiries.lease(expiry.leaseId)?.expiresMs ?? 0);
 }
 
-function timeLeft(expiresMs: number, { time }: ReadSource): number {
+function timeLeft(expiresMs: number, { time }: ExpirySource): number {
   return Math.max(0, Math.ceil(expiresMs - time.timeMs));
 }
 
@@ -182,11 +187,12 @@ function leasesAnswer(request: LeasesRead, source: ReadSource): ReplyBody {
     if (ownerWanted !== undefined && owner !== ownerWanted) continue;
     if (leases.length === request.limit || source.bounds.pageLeases.isReachedBy(leases.length))
       return { kind: "leases", leases, more: true };
-    const held = keysLeft === 0 ? [] : expiries.keysOf(id, keysLeft);
-    keysLeft -= held.length;
     // Other principals may have attached keys to the lease that this one may not see.
     const isHidden = (key: Uint8Array): boolean => rights !== undefined && !mayRead(rights, key);
-    const keys = held.filter((key) => !isHidden(key));
+    const keys: Uint8Array[] = [];
+    for (const key of keysLeft === 0 ? [] : expiries.keysOf(id, request.keysAfter))
+      if (!isHidden(key) && keys.push(key) === keysLeft) break;
+    keysLeft -= keys.length;
     // The etcd API denies an etcd user whose page is short, so a hidden key beyond the page also shortens it.
     if (rights?.role === "none" && keys.length === LEASES_PAGE_MAX && expiries.holdsAny(id, isHidden))
       keys.pop();

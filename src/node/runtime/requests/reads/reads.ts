@@ -271,6 +271,8 @@ export class Reads {
     const past = pastAnswer(asked, {
       state: reader,
       machine,
+      time: this.#context.time,
+      clock: this.#context.clock,
       bounds: this.#context.bounds,
       events: changesSinceArrival(machine.ownedShards, asked, events),
     });

@@ -20,7 +20,7 @@ export function kvcliRestoreCases(t: Test, fixture: BackupFixture): void {
     await client.deleteRange({ prefix: "p/" });
     await client.putAll(["p/new", "p/wrong", "q"].map((key) => [key, "new"]));
     await backup("run --to @/part");
-    await client.compact(Number.MAX_SAFE_INTEGER, { force: true });
+    await client.compact((await client.floor()).revision, { force: true });
     const line = `--prefix p/ --from @/part --at ${time} --yes`;
     copy("part", "harmed");
     fs.appendFileSync(join(root, "harmed", filesIn("harmed").at(-2) ?? ""), "x");

@@ -1,6 +1,7 @@
 import t from "tap";
 import { present } from "../../../../../src/core/base/assert.ts";
 import { BOUNDS, Bound } from "../../../../../src/core/base/bounds.ts";
+import { CLUSTER_LATEST } from "../../../../../src/core/base/cluster-version.ts";
 import { ROOT_GROUP } from "../../../../../src/core/base/ids.ts";
 import { Expiries } from "../../../../../src/core/kv/expiries.ts";
 import { WorkBudget } from "../../../../../src/core/kv/history/work-budget.ts";
@@ -32,8 +33,20 @@ function past() {
     events.change(...keys);
   events.compacted = 3;
   const expiries = new Expiries({ leases: () => [], expiries: () => [] });
-  const machine = { floor: 0, expiries, ownedShards: new OwnedShards(ROOT_GROUP, undefined) };
-  return { bounds: BOUNDS, events, state: stateOf(events), machine };
+  const machine = {
+    floor: 0,
+    expiries,
+    ownedShards: new OwnedShards(ROOT_GROUP, undefined),
+    clusterVersion: CLUSTER_LATEST,
+  } as const;
+  return {
+    bounds: BOUNDS,
+    events,
+    state: stateOf(events),
+    machine,
+    time: { timeMs: 0 },
+    clock: { wallMs: () => 0 },
+  };
 }
 
 /** The state after these changes. */
