@@ -1,5 +1,6 @@
 import type { Client } from "../../../client/client.ts";
 import type { KeysOptions, PastPoint, RestoreOptions } from "../../../client/options.ts";
+import { refuseKubernetesStep } from "../../../client/past/kubernetes-keys.ts";
 import type { Restore } from "../../../client/past/restore.ts";
 import { formatRevisions, parseRevisions } from "../../../client/past/revisions.ts";
 import type { LeaveReason, RestoreStep } from "../../../client/replies.ts";
@@ -64,7 +65,8 @@ export const restoreCommand: Command = {
       type: "boolean",
       describe: "restore only deleted keys, and leave existing ones unchanged",
     },
-    ttl: { type: "string", describe: "the TTL of recreated keys; by default they never expire" },
+    ttl: { type: "string", describe: "the TTL of recreated keys; by default each gets the rest of its own" },
+    force: { type: "boolean", describe: "also restore Kubernetes objects that need kvcli kube restore" },
     "dry-run": { type: "boolean", describe: "show the full plan without applying it" },
     yes: { type: "boolean", alias: "y", describe: "restore without confirmation" },
   },
@@ -121,27 +123,24 @@ async function restoreKeys(run: Run, client: Client, keys: KeysOptions, wanted: 
   };
   const job = await client.restore({ ...keys, from, ...how, onProgress: (key) => report.onProgress(key) });
   tellRevision(run, from, job.from);
-  const planned = await showPlan(run, job, report);
+  const planned = await showPlan(run, job, report, { ...keys, ...how });
   const writes = planned.put + planned.delete;
   if (args.flag("dry-run") || writes === 0) return EXIT_CODES.done;
   await confirmRestore(run, "keys");
   const again = writes >= LONG_KEYS_MIN ? repeatOption(wanted, job) : undefined;
   if (again !== undefined) print(run, { note: `kvcli: if this is interrupted, repeat it with ${again}\n` });
-  const { expiring, ...counts } = await apply(job, report, writes + planned.leave);
+  const counts = await apply(job, report, writes + planned.leave);
   const result = appliedResult(job, counts);
   printResult(run, result);
   if (counts.put + counts.delete > 0) tellUndo(run, keys, job);
-  if (expiring > 0) {
-    const note = `kvcli: ${expiring} of the replaced keys inherited a TTL from the backup, which an undo preserves; a put removes it\n`;
-    print(run, { note });
-  }
   return result.status ?? EXIT_CODES.done;
 }
 
 function tellUndo(run: Run, keys: KeysOptions, { seen, written }: Restore): void {
   const what = written === undefined ? "this, and all other changes of these keys since the plan" : "this";
   const only = written === undefined ? [] : ["--only", written];
-  print(run, { note: `kvcli: to undo ${what}: ${restoreCommandLine(run, keys, seen, ...only)}\n` });
+  const force = run.args.flag("force") ? ["--force"] : [];
+  print(run, { note: `kvcli: to undo ${what}: ${restoreCommandLine(run, keys, seen, ...only, ...force)}\n` });
 }
 
 /** A relative time or a backup's latest state would resolve to a later time on retry. */
@@ -171,12 +170,18 @@ function pointOf(args: Arguments): PastPoint {
   throw usageError(`--rev: '${text}' is not a revision; specify a time with --at`);
 }
 
-async function showPlan(run: Run, job: Restore, report: KeyReport): Promise<Counts> {
+async function showPlan(
+  run: Run,
+  job: Restore,
+  report: KeyReport,
+  options: Omit<RestoreOptions, "from">,
+): Promise<Counts> {
   const isDry = run.args.flag("dry-run");
   const counts = { put: 0, delete: 0, leave: 0 };
-  await report.each(job.plan(), (step) =>
-    ++counts[step.action] <= NAMED_KEYS_MAX || isDry ? stepResult(step) : undefined,
-  );
+  await report.each(job.plan(), (step) => {
+    if (!run.args.flag("force")) refuseKubernetesStep(step, options, "--force");
+    return ++counts[step.action] <= NAMED_KEYS_MAX || isDry ? stepResult(step) : undefined;
+  });
   const isCut = !isDry && Object.values(counts).some((count) => count > NAMED_KEYS_MAX);
   const sums = `${counts.put} to put, ${counts.delete} to delete, ${counts.leave} to leave`;
   printResult(run, {
@@ -191,16 +196,10 @@ async function showPlan(run: Run, job: Restore, report: KeyReport): Promise<Coun
   return counts;
 }
 
-async function apply(
-  job: Restore,
-  report: KeyReport,
-  total: number,
-): Promise<Applied & { readonly expiring: number }> {
-  const counts = { put: 0, delete: 0, leave: 0, changed: 0, expiring: 0 };
+async function apply(job: Restore, report: KeyReport, total: number): Promise<Applied> {
+  const counts = { put: 0, delete: 0, leave: 0, changed: 0 };
   const resultOf = (step: RestoreStep): Result | undefined => {
     counts[step.action]++;
-    const { after, timeLeftMs } = step.difference;
-    if (step.action === "put" && after !== undefined && timeLeftMs !== undefined) counts.expiring++;
     if (step.action !== "leave" || step.reason !== "changed") return undefined;
     counts.changed++;
     return stepResult(step);

@@ -32,7 +32,7 @@ import type { Cluster, KeyReader, Registry } from "../../../tools/kube/past/regi
 import { type Scope, scopeOf } from "../../../tools/kube/past/scope.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
-import { print, printResult } from "../../shared/program/output.ts";
+import { print, printResult, warn } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { timeOption } from "../../shared/syntax/time-option.ts";
 import { tellRevision } from "../past/points.ts";
@@ -208,7 +208,7 @@ function statusOf({ isIncomplete }: Pick<Outcome, "isIncomplete">): ExitCode {
 function undoLineOf(run: KubeRun, plan: ObjectPlan): string {
   const number = numberOf(plan);
   if (number === undefined)
-    return restoreCommandLine(run, { prefix: run.root }, plan.restore.seen, "--dry-run");
+    return restoreCommandLine(run, { prefix: run.root }, plan.restore.seen, "--force", "--dry-run");
   const prefix = run.args.has("etcd-prefix") ? ["--etcd-prefix", run.root] : [];
   return commandLine(run, ["kube", "restore", "--undo", `${number}`, ...prefix]);
 }
@@ -237,11 +237,11 @@ function printPlan(run: Run, plan: ObjectPlan): void {
     },
     text: [
       named.length < all.length ? "... and more; --dry-run lists every object\n" : "",
-      warnings.map((warning) => `warning: ${warning}\n`),
       `${isEmpty(plan) ? "nothing to restore" : "plan"}: ${sums}${isIncomplete ? INCOMPLETE : ""}\n`,
     ],
-    value: [...warnings, ...risks].map((warning) => ({ note: `warning: ${warning}\n` })),
+    value: risks.map((risk) => ({ note: `kvcli: skipped ${risk}\n` })),
   });
+  for (const warning of warnings) warn(run, warning);
 }
 
 function printManifests<Reader extends KeyReader>(

@@ -1,4 +1,5 @@
 import type { PastPoint } from "../../../client/options.ts";
+import { refuseKubernetesStep } from "../../../client/past/kubernetes-keys.ts";
 import { formatRevisions, parsePoint, parseRevisions } from "../../../client/past/revisions.ts";
 import type { Difference, RestoreStep } from "../../../client/replies.ts";
 import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
@@ -51,9 +52,12 @@ const RESTORED: readonly Parameter[] = [
   {
     name: "ttl",
     kind: "duration",
-    describe: "the time to live of restored keys; by default none",
+    describe: "the time to live of recreated keys; by default each gets the rest of its own",
   },
+  { name: "force", kind: "flag", describe: "also restores Kubernetes objects that need kvcli kube restore" },
 ];
+
+const SLASH = 0x2f;
 
 const LAST_CHANGE = {
   kind: { enum: ["created", "changed", "deleted"] },
@@ -235,6 +239,10 @@ function planRestore(input: Input): Plan {
     touches: [{ access: method === "POST" ? "write" : "read", start: keys.start, end: keys.end }],
     act: async ({ client, timing, ended }) => {
       const restore = await client.restore({ ...options, ...timing, signal: ended() });
+      // Every key of Kubernetes begins with a slash.
+      const hasSlashKeys = (keys.start[0] ?? 0) <= SLASH && (keys.end?.[0] ?? SLASH) >= SLASH;
+      if (hasSlashKeys && !query.flag("force"))
+        for await (const step of restore.plan()) refuseKubernetesStep(step, options, "force=true");
       const outcome = await outcomeOf(method === "POST" ? restore.apply() : restore.plan());
       return plainJson({
         from: formatRevisions(restore.from ?? 0),

@@ -1,5 +1,7 @@
 import { misuse } from "../../../client/arguments/misuse.ts";
-import type { Client } from "../../../client/client.ts";
+import { Client } from "../../../client/client.ts";
+import { consistentPages } from "../../../client/past/consistent-pages.ts";
+import { itemsOf } from "../../../client/ranges/ranges.ts";
 import type { Job } from "../../../core/base/job.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { textOf } from "../../../system/text/word-bytes.ts";
@@ -78,14 +80,21 @@ export async function* objectsOf(
   registry: Registry,
   selector: Partial<Selector>,
 ): AsyncGenerator<{ readonly name: ObjectName; readonly record: KeyRecord }> {
-  const { client, root, signal } = registry;
+  const { root } = registry;
   const { resource, namespace, name: own = "" } = selector;
   const prefix =
     resource === undefined ? root : `${root}${resource}/${namespace ? `${namespace}/${own}` : ""}`;
-  for await (const { key, record } of client.scan({ prefix, signal })) {
+  for await (const { key, record } of keysBelow(registry, prefix)) {
     const name = nameOf(registry, key);
     if (name !== undefined && matches(selector, name)) yield { name, record };
   }
+}
+
+/** The keys of one revision. A file has no other. */
+export function keysBelow({ client, signal }: Registry, prefix: string): AsyncIterable<StoredKey> {
+  return client instanceof Client
+    ? itemsOf(consistentPages(client, { prefix, signal }, Number.POSITIVE_INFINITY))
+    : client.scan({ prefix, signal });
 }
 
 export function matches({ resource, namespace, name }: Partial<Selector>, found: ObjectName): boolean {
@@ -166,8 +175,8 @@ export async function* namespacedKinds(registry: Registry): AsyncGenerator<Kind>
     for await (const kind of kinds) if (kind.isNamespaced && !isTransient(kind.resource)) yield kind;
 }
 
-async function* customKinds({ client, root, signal }: Registry): AsyncGenerator<Kind> {
-  for await (const { record } of client.scan({ prefix: `${root}${DEFINITIONS}/`, signal })) {
+async function* customKinds(registry: Registry): AsyncGenerator<Kind> {
+  for await (const { record } of keysBelow(registry, `${registry.root}${DEFINITIONS}/`)) {
     const spec = at(objectIn(record), "spec");
     const [singular, plural] = ["singular", "plural"].map((form) => textAt(spec, "names", form));
     const words = [singular, plural, ...listAt(spec, "names", "shortNames")];

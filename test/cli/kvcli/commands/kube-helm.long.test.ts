@@ -88,18 +88,22 @@ test("a record that is named or selected comes back deployed too", async (t, cli
 
 test("a record from the middle of a command is named", async (t, client, kvcli) => {
   const helm = helmOn(client);
-  const stdout = /warning: secret\/sh.helm.release.v1.web.v1: a Helm command was running.*is incomplete/s;
+  const named = {
+    status: 1,
+    stdout: /is incomplete/,
+    stderr: /warning: secret\/sh.helm.release.v1.web.v1: a Helm command was running/,
+  };
   await helm.install();
   await helm.mark("pending-upgrade");
   const at = await pointInTime();
   await helm.remove(SETTINGS, recordAt(1));
-  t.match(await kvcli(`${RESTORE} --at ${at}`), { status: 1, stdout });
+  t.match(await kvcli(`${RESTORE} --at ${at}`), named);
   await helm.install();
   await helm.mark("uninstalling");
   await client.compact((await client.put("other", "")).revision);
   await helm.mark("uninstalling");
   await helm.remove(SETTINGS, recordAt(1));
-  t.match(await kvcli(RESTORE), { status: 1, stdout }, "the history lacks the start of the uninstall");
+  t.match(await kvcli(RESTORE), named, "the history lacks the start of the uninstall");
   await helm.install();
   await helm.mark("pending-upgrade");
   await helm.mark("deployed", 2);
@@ -138,7 +142,9 @@ test("an encrypted record is deployed again, or the restore says that it cannot 
     await helm.hook("post-delete");
     await (keepsHistory ? helm.mark("uninstalled") : helm.remove(recordAt(1)));
     const told =
-      status === "deployed" ? { status: 0 } : { status: 1, stdout: /run helm rollback.*is incomplete/s };
+      status === "deployed"
+        ? { status: 0 }
+        : { status: 1, stdout: /is incomplete/, stderr: /run helm rollback/ };
     t.match(await kvcli(RESTORE), told, hooks.join(" "));
     t.equal(await helm.status(), status);
     t.ok(await recordOf(client, SETTINGS));

@@ -92,7 +92,8 @@ test("a namespace comes back from before it was terminating", async (t, client, 
     /^(?!.*(its address|as Lost|to reserve)).*stays Pending.*taken its node port/s,
     "manifests have warnings of their own",
   );
-  t.match(await kvcli("kube restore ns/shop"), { status: 2, stdout: warnings, stderr: /--yes is required/ });
+  t.match(await kvcli("kube restore ns/shop"), { status: 2, stderr: /--yes is required/ });
+  t.match(await kvcli("kube restore ns/shop --dry-run -q"), { status: 0, stderr: warnings });
   t.equal(await recordOf(client, "namespaces/shop"), undefined);
   t.match(await kvcli("kube restore namespace shop -y"), { status: 0 });
   for (const path of ["namespaces/shop", "secrets/shop/database", "example.com/widgets/shop/first"])

@@ -173,3 +173,25 @@ t.test("the history of a deleted key shows its last value, however old that was"
   await kvcli("del", "gone");
   t.equal(withoutStamps((await kvcli("history", "gone")).stdout), "delete gone  previous=old\n");
 });
+
+t.test("a restore leaves Kubernetes to kvcli kube, except for the deleted objects of one kind", async (t) => {
+  const keys = ["/registry/configmaps/shop/a", "/registry/persistentvolumes/v", "/registry/my-app/a"];
+  const [revision] = await store(Object.fromEntries(keys.map((key) => [key, "old"])));
+  await kvcli("del", ...keys);
+  await kvcli("put", "/registry/configmaps/shop/b", "new");
+  const restore = (prefix: string, ...more: string[]) =>
+    kvcli("restore", "--prefix", prefix, "--rev", revision, "--yes", ...more);
+  for (const [prefix, ...more] of [
+    ["/registry/", "--if-absent"],
+    ["/registry/persistentvolumes/"],
+    ["/registry/configmaps/"],
+  ] as const)
+    t.match(await restore(prefix, ...more), { status: 2, stderr: /use kvcli kube restore/ }, prefix);
+  t.match(await kvcli("count", "/registry/", "-o", "value"), { stdout: "1\n" });
+  t.match(await restore("/registry/configmaps/shop/", "--if-absent"), {
+    status: 0,
+    stdout: /restored: 1 put/,
+  });
+  t.match(await restore("/registry/my-app/"), { status: 0, stdout: /restored: 1 put/ });
+  t.match(await restore("/registry/", "--force"), { status: 0, stdout: /restored: 1 put, 1 deleted/ });
+});
