@@ -20,7 +20,7 @@ import {
   spaceOf,
   stampOf,
 } from "./answers.ts";
-import { escaped, toBase64, unescaped } from "./bytes-text.ts";
+import { contains, escaped, toBase64, unescaped } from "./bytes-text.ts";
 import type { AuditRow, LeaseRow, Load, LockRow, PastKey, PrincipalRow, Space, Stamp } from "./listings.ts";
 import { mapped, merged, type Pages } from "./pages.ts";
 import { ApiError, type Problem, problemOf, refusal, UNREACHABLE } from "./problem.ts";
@@ -169,9 +169,8 @@ export class Api {
     const typed = unescaped(text);
     const prefix = startsWith(typed, root) ? typed : concatBytes([root, typed]);
     yield* this.keys(prefix);
-    const wanted = text.toLowerCase();
     for await (const keys of this.keys(root))
-      yield keys.filter((key) => !startsWith(key, prefix) && escaped(key).toLowerCase().includes(wanted));
+      yield keys.filter((key) => !startsWith(key, prefix) && contains(key, text));
   }
 
   /** Undefined if there is no such key. The value is fetched only if it differs from `known`. */

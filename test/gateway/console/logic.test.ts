@@ -1,6 +1,7 @@
 import t from "tap";
 import { concatBytes, equalBytes } from "../../../src/core/base/bytes.ts";
 import {
+  editableText,
   escaped,
   excerpt,
   unescaped,
@@ -23,16 +24,29 @@ const compared = (before: string | undefined, after: string) =>
   );
 
 t.test("any bytes survive being shown and edited, and kvcli reads the same escapes", async (t) => {
-  const awkward = ["\\", "x0a", "x", "\n", "\r", "é", "\ufeff", "\u202e", "\ufffd"].map(bytes);
+  const awkward = ["\\", "x0a", "x", "\n", "\r", "é", "\ufeff", "\u202e", "\u200d", "\ufffd"].map(bytes);
   const pieces = fc.array(fc.oneof(fc.constantFrom(...awkward), fc.uint8Array({ maxLength: 1 })));
   const survives = (given: Uint8Array) =>
-    [unescaped(escaped(given)), parseKey(escaped(given), "escaped"), valueBytes(valueText(given))].every(
+    [unescaped(escaped(given)), parseKey(escaped(given), "escaped"), valueBytes(editableText(given))].every(
       (back) => equalBytes(back, given),
     );
   fc.assert(fc.property(pieces.map(concatBytes), survives), { numRuns: 1_000 });
   t.equal(escaped(bytes("a\u202eb")), "a\\xe2\\x80\\xaeb", "nothing invisible is shown as it is");
   t.strictSame(valueText(bytes("a\r\nb")), { text: "a\\x0d\nb", isEscaped: true });
   t.strictSame(valueText(bytes("é\\x00\n")), { text: "é\\x00\n", isEscaped: false });
+});
+
+t.test("text stays readable, and a typed backslash is stored as it is", async (t) => {
+  for (const text of ["é 👩\u200d💻", "می\u200cخواهم", "שלום\u200f!"]) {
+    t.equal(escaped(bytes(text)), text);
+    t.strictSame(valueText(bytes(text)), { text, isEscaped: false });
+  }
+  t.equal(escaped(bytes("é\0")), "é\\x00", "only the unprintable character is escaped");
+  t.equal(escaped(bytes("a\u200db")), "a\\xe2\\x80\\x8db", "a joiner cannot hide between letters");
+  t.strictSame(editableText(bytes("\ufeffé\\x00")), { text: "\ufeffé\\x00", isEscaped: false });
+  const { text, isEscaped } = editableText(bytes("é\\x00\r\n"));
+  t.equal(text, "é\\x5cx00\\x0d\n");
+  t.strictSame(valueBytes({ text: `${text}"C:\\\\data"`, isEscaped }), bytes('é\\x00\r\n"C:\\\\data"'));
 });
 
 t.test("an excerpt is one line that ends between characters", async (t) => {

@@ -3,7 +3,7 @@ import { useMemo, useState } from "preact/hooks";
 import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
 import { DURATION_FORMS, durationMs } from "../../../../core/base/text/duration.ts";
 import type { Stored, Write } from "../../api.ts";
-import { escaped, unescaped, valueBytes, valueText } from "../../bytes-text.ts";
+import { editableText, escaped, unescaped, valueBytes } from "../../bytes-text.ts";
 import { problemOf } from "../../problem.ts";
 import { Notice } from "../notice.tsx";
 import { useViewer } from "../viewer.ts";
@@ -22,7 +22,7 @@ interface EditorProps {
 /** The form for a put. It reads the key again at the end, so the review compares with what is stored then. */
 export function Editor({ name, seen, onReady, onCancel }: EditorProps): VNode {
   const { api } = useViewer();
-  const initial = useMemo(() => valueText(seen?.value ?? EMPTY_BYTES), [seen]);
+  const initial = useMemo(() => editableText(seen?.value ?? EMPTY_BYTES), [seen]);
   const [reason, setReason] = useState<string>();
   const isNew = seen === undefined;
   const submit = async (event: SubmitEvent): Promise<void> => {
@@ -61,7 +61,7 @@ export function Editor({ name, seen, onReady, onCancel }: EditorProps): VNode {
       </label>
       <label class="check">
         <input type="checkbox" name="escapes" defaultChecked={initial.isEscaped} />
-        Read \xHH as a byte and \\ as a backslash
+        Read \xHH as a byte
       </label>
       <label>
         Expires after
