@@ -1,5 +1,5 @@
 import { decode } from "cborg";
-import type { Fields } from "./tree.ts";
+import type { Fields, Tree } from "./tree.ts";
 
 /** The self-described CBOR tag, with which Kubernetes prefixes every CBOR value. */
 const CBOR = [0xd9, 0xd9, 0xf7];
@@ -39,7 +39,7 @@ export function exactInteger(text: string): bigint | undefined {
   return /^\ud800-?\d+$/.test(text) ? BigInt(text.slice(EXACT.length)) : undefined;
 }
 
-export function exactJson(object: Fields): string {
+export function exactJson(object: Tree): string {
   return JSON.stringify(object).replace(STRING_OR_NUMBER, (token) =>
     token.replace(/^"\\ud800(-?\d+)"$/, "$1"),
   );
