@@ -13,7 +13,7 @@ import { readOptionsOf, refuseWeakChange, TIMEOUT_MS_MAX } from "./http/common-p
 import { refuseConditions } from "./http/entity-tags.ts";
 import { fenceOf } from "./http/fence-header.ts";
 import { HttpError } from "./http/http-error.ts";
-import { idempotencyIdentity } from "./http/idempotency.ts";
+import { idempotencyIdentity, REPEATABLE_MS } from "./http/idempotency.ts";
 import { isHistoryPath } from "./http/item-path.ts";
 import { jsonPieces } from "./http/json-pieces.ts";
 import { touchKey } from "./http/keys.ts";
@@ -102,7 +102,9 @@ function clientFor(
 export function problemFor(error: unknown, { id, method, headers }: Request): Problem {
   const isConditional = error instanceof ConditionalError;
   const problem = problemOf(isConditional ? error.cause : error, id, isConditional);
-  return "idempotency-key" in headers && !["GET", "HEAD"].includes(method) ? doubtful(problem) : problem;
+  const mayBeRetry = "idempotency-key" in headers && !["GET", "HEAD"].includes(method);
+  const isOutcomeKnown = error instanceof HttpError && error.options.outcome !== undefined;
+  return mayBeRetry && !isOutcomeKnown ? doubtful(problem) : problem;
 }
 
 /** Marks the error of a request whose condition came from a header. */
@@ -115,9 +117,12 @@ class ConditionalError extends Error {
 }
 
 /** The client library also rejects this, but checking here fails before any side effects. */
-function refuseAccess({ rights }: Principal, touch: KeyAccess): void {
+function refuseAccess({ rights, keptAccessMs }: Principal, touch: KeyAccess): void {
   const refusal = rights && keyRefusal(rights, touch);
-  if (refusal !== undefined) throw new HttpError(403, "forbidden", refusal);
+  if (refusal === undefined) return;
+  // Unless the principal has just lost access, every earlier attempt with the same idempotency key was refused too.
+  const isFinal = (keptAccessMs?.() ?? 0) > REPEATABLE_MS;
+  throw new HttpError(403, "forbidden", refusal, isFinal ? { outcome: "not_applied" } : {});
 }
 
 function inputOf(route: Route, request: Request, { clock, pause }: RequestScope): Input {

@@ -51,6 +51,8 @@ export interface PrincipalTable {
   readonly timeMs: number;
   /** The table includes every change acknowledged more than this many ms ago. Undefined if the node cannot tell. */
   readonly ageMs: number | undefined;
+  /** For how many ms this principal is known to have lost no access to any key. */
+  keptAccessMs?(id: string): number;
 }
 
 /** Undefined if all of its fields are empty. */

@@ -1,7 +1,8 @@
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import { SuspensionClock } from "../../../core/base/suspension-clock.ts";
-import type { PrincipalTable } from "../../../core/kv/access/principal.ts";
+import { covers, sortedGrants } from "../../../core/kv/access/grants.ts";
+import { ownGrants, type Principal, type PrincipalTable } from "../../../core/kv/access/principal.ts";
 import { Principals, type ReadonlyPrincipals } from "../../../core/kv/access/principals.ts";
 import { ownAlarmsOf } from "../../../core/wire/alarm.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
@@ -21,6 +22,8 @@ export class LocalNode {
   #asking: Promise<NodeView> | undefined;
   #catchingUp: Promise<void> | undefined;
   #table = new Principals([]);
+  /** When each principal last lost access to a key. For those of the first view, that may have been just before it. */
+  #lostAccessMs: ReadonlyMap<string, number> = new Map();
   /** Both count ticks, so that a stall of the gateway itself is not attributed to the node. */
   #leaderlessMs = 0;
   #silentMs = 0;
@@ -113,6 +116,7 @@ export class LocalNode {
       get: (id) => this.#table.resolved(id),
       timeMs: (this.#view?.status.timeMs ?? 0) + sinceMs,
       ageMs: ageMs === undefined ? undefined : ageMs + sinceMs,
+      keptAccessMs: (id) => this.#clock.nowMs() - (this.#lostAccessMs.get(id) ?? Number.NEGATIVE_INFINITY),
     };
   }
 
@@ -121,11 +125,22 @@ export class LocalNode {
     return { clusterId, memberId, revision, raftTerm };
   }
 
+  #takeTable(table: Principals): void {
+    const losses = new Map<string, number>();
+    for (const [id] of table.entries()) {
+      const hasLost = this.#view === undefined || hasLostAccess(this.#table.resolved(id), table.resolved(id));
+      const lostMs = hasLost ? this.#clock.nowMs() : this.#lostAccessMs.get(id);
+      if (lostMs !== undefined) losses.set(id, lostMs);
+    }
+    this.#lostAccessMs = losses;
+    this.#table = table;
+  }
+
   #take(view: NodeView, askedMs: number): void {
     const { status } = view;
+    if (view.principals !== undefined) this.#takeTable(new Principals(view.principals));
     this.#view = view;
     this.#askedMs = askedMs;
-    if (view.principals !== undefined) this.#table = new Principals(view.principals);
     this.#silentMs = 0;
     this.#hasHadLeader ||= hasLeader(status);
     if (hasLeader(status)) this.#leaderlessMs = 0;
@@ -149,4 +164,11 @@ export function isLearner({ status, members }: NodeView): boolean {
 /** Whether the node has detected that its state is corrupt. */
 export function isQuarantined(status: NodeStatus): boolean {
   return ownAlarmsOf(status).some(({ kind, group }) => kind === "quarantined" && group === ROOT_GROUP);
+}
+
+function hasLostAccess(before: Principal | undefined, after: Principal | undefined): boolean {
+  if (before === undefined || after === undefined) return false;
+  const [had, has] = [sortedGrants(ownGrants(before)), sortedGrants(ownGrants(after))];
+  // A principal may have thousands of grants, and most changes of the table leave them alone.
+  return had.some((grant, index) => !covers(has.slice(index, index + 1), grant) && !covers(has, grant));
 }

@@ -10,6 +10,8 @@ export interface Principal {
   readonly rights: Rights | undefined;
   /** Whether its credential is no longer valid, according to the node's table of principals. */
   readonly isRevoked: () => boolean;
+  /** For how many ms it is known to have lost no access to any key. */
+  readonly keptAccessMs?: () => number;
   /** Resolves once that table is recent enough for a new request. Rejects with a 503 if no leader confirms it. */
   readonly refresh: () => Promise<void>;
   /** Calls `end` once when the principal is no longer valid or its permissions have changed, unless `until` has fired. */

@@ -130,6 +130,7 @@ export class Authenticator {
       id,
       rights,
       isRevoked,
+      keptAccessMs: () => this.#source.table().keptAccessMs?.(id) ?? 0,
       refresh: () => this.becomeFresh(),
       whenRevoked: (end, until) => {
         if (until.aborted) return;

@@ -4,7 +4,7 @@ import { CLIENT_BYTES } from "../../../core/kv/command.ts";
 import { badRequest } from "./http-error.ts";
 
 /** The minimum time for which a retry receives the original response. */
-const REPEATABLE_MS = 10 * 60_000;
+export const REPEATABLE_MS = 10 * 60_000;
 const KEY = /^[\x20-\x7e]{1,255}$/;
 
 /**

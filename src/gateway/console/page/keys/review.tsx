@@ -94,7 +94,8 @@ function explanationOf(problems: readonly Problem[]): string | undefined {
   if (last === undefined) return undefined;
   if (last.code === "condition_failed")
     return "Nothing was written: the data changed after this preview. Go back and review it again.";
-  if (problems.every(({ outcome }) => outcome === "not_applied"))
+  // A node may have to assume an earlier attempt that was still permitted, but this page knows all attempts.
+  if (problems.every(({ outcome, code }) => outcome === "not_applied" || code === "forbidden"))
     return `Nothing was written: ${last.detail}`;
   return `The write may have been applied: ${last.detail}. It is safe to press the button again.`;
 }
