@@ -21,6 +21,7 @@ const SWEEP_MS = 1_000;
 const VERIFIERS_MAX = 4_096;
 
 const NEEDED = "a token is required: Authorization: Bearer ID.SECRET; create one with kvadm key create";
+const MALFORMED = "the token is incomplete or mistyped: copy all of ID.SECRET from the key file";
 const PLAIN = "a token was sent over plain HTTP, where others can read it: use https, and rotate the token";
 /**
  * One message for every reason: a caller that does not know the secret must not learn whether the id exists.
@@ -71,8 +72,9 @@ export class Authenticator {
     if (authorization === undefined)
       return subject === undefined ? refused(401, NEEDED) : this.#byCertificate(subject, credentials);
     if (!credentials.encrypted && !isThisMachine(credentials.remoteAddress)) return refused(403, PLAIN);
-    const token = parseToken(bearerOf(authorization) ?? "");
-    if (token === undefined) return refused(401, NEEDED);
+    const bearer = bearerOf(authorization);
+    const token = parseToken(bearer ?? "");
+    if (token === undefined) return refused(401, bearer === undefined ? NEEDED : MALFORMED);
     if (credentials.isForStatus !== true) await this.becomeFresh();
     const { id } = token;
     const digest = digestOf(token);

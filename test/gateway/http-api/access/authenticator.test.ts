@@ -83,6 +83,7 @@ t.test("a missing or invalid token is refused without revealing anything", async
   ])
     t.match(await ask(malformed), { kind: "refused", status: 401, message: /ID\.SECRET/ }, malformed);
   t.match(await ask(), { kind: "refused", status: 401, message: /kvadm key create/ });
+  t.match(await ask(`Bearer ${token.slice(0, -5)}`), { status: 401, message: /incomplete/ });
   const wrong = await ask(`Bearer ${formatToken(newToken("ada"))}`);
   const foreign = await ask(`Bearer zoe.${secret}`);
   stored.delete("ada");
