@@ -3,6 +3,7 @@ import { hasCode, KvdError } from "../../core/base/errors.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { TTL_MS_MIN } from "../../core/base/limits.ts";
 import { keyAccess } from "../../core/kv/access/key-access.ts";
+import { haveSameValue } from "../../core/kv/history/past-differences.ts";
 import { isOverwrittenLock, leaseInKey } from "../../core/kv/lock-key.ts";
 import { locateTogether } from "../../core/kv/shards/location.ts";
 import { ownerOf } from "../../core/kv/shards/map.ts";
@@ -125,6 +126,34 @@ export class Restore {
       throw error instanceof KvdError ? unfinished(error, this.#mayHaveWritten) : error;
     } finally {
       await Promise.allSettled(inFlight.map(({ done }) => done));
+    }
+  }
+
+  /**
+   * Internal: like `apply`, for a request that may be the retry of one whose response was lost. A key that `principal`
+   * has restored since `seen` counts as written, so the result and its undo cover all attempts.
+   */
+  static async *applyAgain(
+    restore: Restore,
+    principal: string | undefined,
+  ): AsyncGenerator<RestoreStep, void, undefined> {
+    const { start, end } = watchedInterval(restore.#options);
+    const compared = { start, ...(end && { end }), ...requestOptionsOf(restore.#options) };
+    let since: AsyncGenerator<Difference, void, undefined> | undefined;
+    let next: IteratorResult<Difference, void> | undefined;
+    for await (const step of restore.apply()) {
+      if (step.action !== "leave" || step.reason !== "changed") {
+        yield step;
+        continue;
+      }
+      const { difference } = step;
+      since ??= (await Diff.of(restore.#source, { ...compared, from: restore.seen })).differences(false);
+      next ??= await since.next();
+      while (!next.done && compareBytes(next.value.key, difference.key) < 0) next = await since.next();
+      if (!next.done && isRestoredBy(principal, difference, next.value)) {
+        restore.#written.add(ownerOf(restore.#source.caller.map, difference.key), next.value.revision);
+        yield { action: difference.before === undefined ? "delete" : "put", difference };
+      } else yield step;
     }
   }
 
@@ -254,6 +283,14 @@ export class Restore {
       return leave(writes, "lease_ended");
     }
   }
+}
+
+/** Whether the later change is the write that `planned` calls for. Without a principal, any client's write counts. */
+function isRestoredBy(principal: string | undefined, planned: Difference, later: Difference): boolean {
+  const { key, after, author } = later;
+  const isOwn =
+    author?.kind === "principal" ? author.id === (principal ?? author.id) : author?.kind === "anonymous";
+  return isOwn && equalBytes(key, planned.key) && haveSameValue(planned.before, after);
 }
 
 function guardedWrite(difference: Difference, options: RestoreOptions): TxnDo {

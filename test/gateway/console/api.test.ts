@@ -99,6 +99,20 @@ t.test("a write applies once, keeps the expiry, and fails if the preview is out 
   }),
 );
 
+t.test("a repeated restore reports what its first attempt wrote, and nothing else", (t) =>
+  withApi(async (api, client) => {
+    const { revision } = await client.putAll(["r/a", "r/b", "r/c"].map((key) => [key, "old"] as const));
+    await client.deleteRange({ prefix: "r/" });
+    await client.putAll(["r/b", "r/d"].map((key) => [key, "new"] as const));
+    const wish = { prefix: unescaped("r/"), from: `${revision}`, scope: "all" } as const;
+    const { seen } = await api.plan(wish, new AbortController().signal);
+    await client.put("r/c", "later");
+    const first = await api.restore(wish, seen);
+    t.match(first, { put: 2, overwrite: 1, delete: 1, leave: 1, written: String });
+    t.strictSame(await api.restore(wish, seen), first);
+  }),
+);
+
 t.test("a watch continues from its cursor, or says that it cannot", (t) =>
   withApi(async (api, client) => {
     const firstOf = async (cursor: string | undefined): Promise<Watched | undefined> => {

@@ -1,5 +1,6 @@
 import type { PastPoint } from "../../../client/options.ts";
 import { refuseKubernetesStep } from "../../../client/past/kubernetes-keys.ts";
+import { Restore } from "../../../client/past/restore.ts";
 import { formatRevisions, parsePoint, parseRevisions } from "../../../client/past/revisions.ts";
 import type { Difference, RestoreStep } from "../../../client/replies.ts";
 import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
@@ -237,13 +238,14 @@ function planRestore(input: Input): Plan {
   };
   return {
     touches: [{ access: method === "POST" ? "write" : "read", start: keys.start, end: keys.end }],
-    act: async ({ client, timing, ended }) => {
+    act: async ({ client, rights, timing, ended }) => {
       const restore = await client.restore({ ...options, ...timing, signal: ended() });
       // Every key of Kubernetes begins with a slash.
       const hasSlashKeys = (keys.start[0] ?? 0) <= SLASH && (keys.end?.[0] ?? SLASH) >= SLASH;
       if (hasSlashKeys && !query.flag("force"))
         for await (const step of restore.plan()) refuseKubernetesStep(step, options, "force=true");
-      const outcome = await outcomeOf(method === "POST" ? restore.apply() : restore.plan());
+      const steps = method === "POST" ? Restore.applyAgain(restore, rights?.id) : restore.plan();
+      const outcome = await outcomeOf(steps);
       return plainJson({
         from: formatRevisions(restore.from ?? 0),
         seen: formatRevisions(restore.seen),
