@@ -41,7 +41,8 @@ export type Differing = Octets<"key"> &
   Record<"before" | "after", Item | null>;
 type Planned = Omit<PlanReport, "steps"> & {
   readonly steps: readonly (Octets<"key"> &
-    Pick<PlanReport["steps"][number], "action"> & { reason?: string })[];
+    Pick<PlanReport["steps"][number], "action"> &
+    Pick<PastKey, "kind"> & { reason?: string })[];
 };
 type Used = Octets<"name"> &
   Metrics<"keys" | "bytes" | "history_values" | "history_bytes"> & { readonly children: readonly Used[] };
@@ -68,8 +69,11 @@ const REASONS: Readonly<Record<string, string>> = {
   leased: "it belongs to a lease now",
   lease_ended: "its lease has ended, or it is a released lock",
   expired: "it has expired",
-  kept: "it was created since",
+  kept: "it was written since",
 };
+
+/** The steps that destroy data come first, where nobody has to scroll for them. */
+const STEP_ORDER = ["overwrite", "delete", "put", "leave"];
 
 export function bytesIn<Name extends string>(item: Octets<NoInfer<Name>>, name: Name): Uint8Array {
   const { [name]: text, [`${name}_b64`]: base64 } = item as Partial<Record<string, string>>;
@@ -86,9 +90,12 @@ export function pastKeyOf(row: Differing): PastKey {
 }
 
 export function restorationOf(plan: Planned): PlanReport {
-  const steps = plan.steps.map(({ action, reason, ...step }) => {
-    return { action, name: escaped(bytesIn(step, "key")), detail: reason && (REASONS[reason] ?? reason) };
-  });
+  const steps = plan.steps.map(({ action, kind, reason, ...step }): PlanReport["steps"][number] => ({
+    action: action === "put" && kind === "changed" ? "overwrite" : action,
+    name: escaped(bytesIn(step, "key")),
+    detail: reason && (REASONS[reason] ?? reason),
+  }));
+  steps.sort((left, right) => STEP_ORDER.indexOf(left.action) - STEP_ORDER.indexOf(right.action));
   return { ...plan, steps };
 }
 

@@ -95,7 +95,8 @@ export type Write =
 export interface Restore {
   readonly prefix: Uint8Array;
   readonly from: Date | string;
-  readonly keepsNew: boolean;
+  /** Which keys to restore: all that differ, those that existed at `from`, or only the deleted ones. */
+  readonly scope: "all" | "existed" | "deleted";
   /** The `written` value of the restore being undone. */
   readonly only?: string;
 }
@@ -268,16 +269,13 @@ export class Api {
   }
 
   /** Read-only. A large folder can be slow, so there is no timeout; use `signal` to cancel. */
-  async plan({ prefix, from, keepsNew, only }: Restore, signal: AbortSignal): Promise<PlanReport> {
-    return restorationOf(
-      await this.#json(pathOf("/v1/restore", { prefix, from, keep_new: keepsNew, only }), { signal }),
-    );
+  async plan(wish: Restore, signal: AbortSignal): Promise<PlanReport> {
+    return restorationOf(await this.#json(restorePath(wish, undefined), { signal }));
   }
 
   /** Safe to retry, because the restore skips keys that have changed since revision `seen`. */
-  async restore({ prefix, from, keepsNew, only }: Restore, seen: string): Promise<PlanReport> {
-    const path = pathOf("/v1/restore", { prefix, from, keep_new: keepsNew, only, seen });
-    return restorationOf(await this.#json(path, { method: "POST", signal: null }));
+  async restore(wish: Restore, seen: string): Promise<PlanReport> {
+    return restorationOf(await this.#json(restorePath(wish, seen), { method: "POST", signal: null }));
   }
 
   async *namespaces(): Pages<string> {
@@ -407,6 +405,11 @@ function pathOf(
     else if (value !== undefined) query.set(name, `${value}`);
   }
   return `${route}?${query}`;
+}
+
+function restorePath({ prefix, from, scope, only }: Restore, seen: string | undefined): string {
+  const kept = { keep_new: scope === "existed", if_absent: scope === "deleted" };
+  return pathOf("/v1/restore", { prefix, from, ...kept, only, seen });
 }
 
 function entryOf(key: Uint8Array, prefix: Uint8Array): FolderItem {

@@ -118,12 +118,14 @@ export interface PlanReport {
   /** The revisions that a restore of keys has written. */
   readonly written?: string | null;
   readonly put: number;
+  /** How many of the puts replace a value. Absent for Kubernetes objects. */
+  readonly overwrite?: number;
   /** When restoring Kubernetes objects, only an undo deletes anything. */
   readonly delete?: number;
   readonly leave: number;
   /** The first few. */
   readonly steps: readonly {
-    readonly action: "put" | "delete" | "leave";
+    readonly action: "put" | "overwrite" | "delete" | "leave";
     readonly name: string;
     readonly detail: string | undefined;
   }[];

@@ -97,7 +97,7 @@ function Line({ row }: { readonly row: Row }): VNode {
             {otherCount > others.length && ", …"}
           </span>
           {timeMs !== undefined && (
-            <a class="before" href={linkBefore(shared, timeMs)}>
+            <a class="before" href={linkBefore(shared, timeMs, kind === "deleted")}>
               Before
             </a>
           )}

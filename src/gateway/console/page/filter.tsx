@@ -13,8 +13,8 @@ export type Field = { readonly name: string; readonly label: string } & (
 interface FilterProps {
   readonly route: Route;
   readonly fields: readonly Field[];
-  /** Renders the content. Its `key` changes whenever it should be loaded again. */
-  readonly children: (key: string) => ComponentChildren;
+  /** Renders the content. Its `key` changes whenever it should be loaded again. `typed` may not be in the URL yet. */
+  readonly children: (key: string, typed: Route["settings"]) => ComponentChildren;
 }
 
 /** A form above a view. Enter puts its values into the URL, or reloads the view if they are there already. */
@@ -50,7 +50,7 @@ export function Filter({ route, fields, children }: FilterProps): VNode {
           {fields.some(({ kind }) => kind === "text") ? "Show" : "Reload"}
         </button>
       </form>
-      {children(`${address} ${reloads}`)}
+      {children(`${address} ${reloads}`, values)}
     </>
   );
 }

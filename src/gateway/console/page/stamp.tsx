@@ -22,7 +22,10 @@ export function By({ author }: { readonly author: Author | undefined }): VNode {
   return <span class="author muted">{author && CAUSES[author.kind]}</span>;
 }
 
-/** The URL of a folder as it was just before a change. A time also works where the folder has several groups. */
-export function linkBefore(prefix: Uint8Array, timeMs: number): string {
-  return linkTo("past", prefix, { from: exactTime(timeMs - 1) });
+/**
+ * The URL of a folder as it was just before a change. A time also works where the folder has several groups. After a
+ * deletion, a restore from there covers only deleted keys.
+ */
+export function linkBefore(prefix: Uint8Array, timeMs: number, isDeletion: boolean): string {
+  return linkTo("past", prefix, { from: exactTime(timeMs - 1), restore: isDeletion ? "deleted" : "" });
 }

@@ -20,7 +20,7 @@ const PAGE_KEYS = 1_000;
 const PAGE_KEYS_MAX = 10_000;
 /** Soft limit on value bytes per page. */
 const PAGE_BYTES = 4 * 1024 * 1024;
-/** A restore response lists this many keys per action and reason. */
+/** A restore response lists this many keys per kind of write, and per reason to leave one. */
 const NAMED_KEYS_MAX = 100;
 
 const COMPARED: readonly Parameter[] = [
@@ -72,6 +72,7 @@ const OUTCOME = object({
   seen: TEXT,
   written: orNull(TEXT),
   put: COUNT,
+  overwrite: COUNT,
   delete: COUNT,
   leave: COUNT,
   steps: list(
@@ -136,7 +137,10 @@ export const PAST_ROUTES: readonly Route[] = [
       tag: "items",
       summary: "Plans a restore without changing anything. To apply the plan, POST its from and seen.",
       replies: {
-        200: jsonContent("the counts, and the first 100 keys of each action and reason", OUTCOME),
+        200: jsonContent(
+          "the counts, and the first 100 keys of each kind; overwrite counts the puts that replace a value",
+          OUTCOME,
+        ),
         410: COMPACTED,
       },
     },
@@ -257,12 +261,13 @@ function planRestore(input: Input): Plan {
 }
 
 async function outcomeOf(all: AsyncIterable<RestoreStep>): Promise<object> {
-  const counts = { put: 0, delete: 0, leave: 0 };
+  const counts = { put: 0, overwrite: 0, delete: 0, leave: 0 };
   const named = new Map<string, number>();
   const steps: object[] = [];
   for await (const { difference, ...step } of all) {
     counts[step.action]++;
-    const kind = step.action === "leave" ? step.reason : step.action;
+    if (step.action === "put" && difference.kind === "changed") counts.overwrite++;
+    const kind = step.action === "leave" ? step.reason : difference.kind;
     const count = (named.get(kind) ?? 0) + 1;
     named.set(kind, count);
     if (count <= NAMED_KEYS_MAX) steps.push({ ...step, ...lastChangeFields(difference) });

@@ -38,7 +38,7 @@ const COLUMNS: readonly Column<AuditRow>[] = [
     kind: "wide",
     cell: ({ detail, prefix, timeMs }) => (
       <>
-        {detail} {prefix && <a href={linkBefore(prefix, timeMs)}>See or restore them</a>}
+        {detail} {prefix && <a href={linkBefore(prefix, timeMs, true)}>See or restore them</a>}
       </>
     ),
   },

@@ -1,5 +1,6 @@
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
+import type { Restore } from "../../api.ts";
 import { escaped } from "../../bytes-text.ts";
 import { timeText } from "../../format.ts";
 import type { PastKey } from "../../listings.ts";
@@ -27,22 +28,28 @@ const FIELDS: readonly Field[] = [
 /** A folder at a past point in time, compared with the present. */
 export function PastView({ route }: { readonly route: Route }): VNode {
   const { root } = useViewer();
-  const { from, all } = route.settings;
+  const { from, all, restore } = route.settings;
+  const folder: FolderProps = {
+    prefix: route.at ?? root,
+    isNamed: route.at !== undefined,
+    withUnchanged: all !== undefined,
+    scope: restore === "deleted" ? "deleted" : "all",
+  };
   return (
     <section class="card stack">
       <Filter route={route} fields={FIELDS}>
-        {(key) =>
+        {(key, typed) =>
           from === undefined ? (
             <p class="hint">
               Name a moment to see what has changed since, and to put it back. For example:{" "}
               {AGES.map((age) => (
-                <a key={age} class="example" href={linkTo("past", route.at, { from: age })}>
+                <a key={age} class="example" href={linkTo("past", undefined, { ...typed, from: age })}>
                   {age} ago
                 </a>
               ))}
             </p>
           ) : (
-            <Resolved key={key} prefix={route.at ?? root} typed={from} withUnchanged={all !== undefined} />
+            <Resolved key={key} {...folder} typed={from} />
           )
         }
       </Filter>
@@ -50,8 +57,9 @@ export function PastView({ route }: { readonly route: Route }): VNode {
   );
 }
 
-interface FolderProps {
-  readonly prefix: Uint8Array;
+interface FolderProps extends Pick<Restore, "prefix" | "scope"> {
+  /** False if the prefix field is empty. */
+  readonly isNamed: boolean;
   readonly withUnchanged: boolean;
 }
 
@@ -66,7 +74,8 @@ function Resolved({ typed, ...folder }: FolderProps & { readonly typed: string }
   }, []);
 }
 
-function Folder({ prefix, from, withUnchanged }: FolderProps & { readonly from: Date | string }): VNode {
+function Folder({ withUnchanged, ...restored }: FolderProps & Pick<Restore, "from">): VNode {
+  const { prefix, from } = restored;
   const { api, mayWrite } = useViewer();
   const [isRestoring, setRestoring] = useState(false);
   const [generation, setGeneration] = useState(0);
@@ -102,7 +111,7 @@ function Folder({ prefix, from, withUnchanged }: FolderProps & { readonly from: 
             : "Nothing here has changed since then."
         }
       />
-      {isRestoring && <RestoreDialog prefix={prefix} from={from} pointInTime={pointInTime} onClose={close} />}
+      {isRestoring && <RestoreDialog {...restored} pointInTime={pointInTime} onClose={close} />}
     </>
   );
 }

@@ -9,6 +9,7 @@ import type { Polled } from "../polling.ts";
 
 const ACTIONS = {
   put: { label: "put back", tone: "good" },
+  overwrite: { label: "overwrite", tone: "warning" },
   delete: { label: "delete", tone: "critical" },
   leave: { label: "leave", tone: "neutral" },
 } as const;
@@ -24,6 +25,8 @@ interface PlanProps {
   /** What the plan counts, in the singular. */
   readonly noun: string;
   readonly planned: Polled<PlanReport>;
+  /** Whether the user has yet to confirm something before the plan may be applied. */
+  readonly isBlocked?: boolean;
   readonly apply: (plan: PlanReport) => Promise<PlanReport>;
   readonly onClose: () => void;
   /** Renders the content below the steps. */
@@ -36,6 +39,7 @@ export function PlanDialog({
   subject,
   noun,
   planned,
+  isBlocked = false,
   apply,
   onClose,
   children,
@@ -48,7 +52,7 @@ export function PlanDialog({
   useLayoutEffect(() => dialog.current?.showModal(), []);
   useLayoutEffect(() => closing.current?.focus(), [result]);
   const begin = async (): Promise<void> => {
-    if (plan === undefined || attempt.kind === "busy") return;
+    if (plan === undefined || isBlocked || attempt.kind === "busy") return;
     setAttempt({ kind: "busy" });
     await apply(plan).then(
       (done) => setAttempt({ kind: "done", result: done }),
@@ -76,7 +80,12 @@ export function PlanDialog({
             {attempt.kind === "none" ? "Cancel" : "Close"}
           </button>
           {result === undefined && count > 0 && (
-            <button type="button" class="primary" aria-disabled={attempt.kind === "busy"} onClick={begin}>
+            <button
+              type="button"
+              class="primary"
+              aria-disabled={isBlocked || attempt.kind === "busy"}
+              onClick={begin}
+            >
               {attempt.kind === "busy" ? "Restoring…" : `Restore ${counted(count, noun)}`}
             </button>
           )}
@@ -87,11 +96,12 @@ export function PlanDialog({
 }
 
 function Steps({ plan, isDone }: { readonly plan: PlanReport; readonly isDone: boolean }): VNode {
-  const { put, delete: deleted, leave, steps } = plan;
+  const { put, overwrite = 0, delete: deleted, leave, steps } = plan;
   const unlisted = put + (deleted ?? 0) + leave - steps.length;
   const facts = {
-    [isDone ? "Put back" : "To put back"]: formatNumber(put),
+    ...(overwrite > 0 && { [isDone ? "Overwritten" : "To overwrite"]: formatNumber(overwrite) }),
     ...(deleted !== undefined && { [isDone ? "Deleted" : "To delete"]: formatNumber(deleted) }),
+    [isDone ? "Put back" : "To put back"]: formatNumber(put - overwrite),
     [isDone ? "Left alone" : "To leave alone"]: formatNumber(leave),
   };
   return (
