@@ -1,4 +1,5 @@
 import { concatBytes, equalBytes, prefixEnd, toHex } from "../../core/base/bytes.ts";
+import { SLOT_KEYS_MAX } from "../../core/base/limits.ts";
 import { NAMESPACES, REGISTRY } from "../../tools/kube/objects/names.ts";
 import {
   type Audited,
@@ -21,6 +22,7 @@ import {
   stampOf,
 } from "./answers.ts";
 import { contains, escaped, toBase64, unescaped } from "./bytes-text.ts";
+import { formatNumber } from "./format.ts";
 import type { AuditRow, LeaseRow, Load, LockRow, PastKey, PrincipalRow, Space, Stamp } from "./listings.ts";
 import { mapped, merged, type Pages } from "./pages.ts";
 import { ApiError, type Problem, problemOf, refusal, UNREACHABLE } from "./problem.ts";
@@ -89,7 +91,13 @@ export type Write =
       readonly ttl: string;
     }
   | { readonly kind: "delete"; readonly key: Uint8Array; readonly seen: Stored }
-  | { readonly kind: "delete-folder"; readonly key: Uint8Array; readonly keys: readonly Uint8Array[] };
+  | ({ readonly kind: "delete-folder"; readonly key: Uint8Array } & Folder);
+
+export interface Folder {
+  readonly keys: readonly { readonly key: Uint8Array; readonly revision: number }[];
+  /** The revision at which the listing began. */
+  readonly revision: number;
+}
 
 /** Restore parameters. `from` is a time or revisions. */
 export interface Restore {
@@ -163,6 +171,24 @@ export class Api {
   async *keys(prefix: Uint8Array): Pages<Uint8Array> {
     const path = pathOf("/v1/kv", { prefix, keys_only: true, limit: SCAN_PAGE_KEYS });
     for await (const items of this.#pages(path, "items")) yield items.map((item) => bytesIn(item, "key"));
+  }
+
+  /** All keys below a prefix. Throws if they are too many to delete in one write. */
+  async folder(prefix: Uint8Array): Promise<Folder> {
+    const keys: Folder["keys"][number][] = [];
+    let path: string | null = pathOf("/v1/kv", { prefix, keys_only: true, limit: SCAN_PAGE_KEYS });
+    let revision = Number.POSITIVE_INFINITY;
+    while (path !== null) {
+      const page: Listing<"items"> & { revision: number } = await this.#json(path);
+      keys.push(...page.items.map((item) => ({ key: bytesIn(item, "key"), revision: item.revision })));
+      if (keys.length > SLOT_KEYS_MAX)
+        throw refusal(
+          `this folder has more than ${formatNumber(SLOT_KEYS_MAX)} keys, too many for one write; use kvcli del --prefix`,
+        );
+      revision = Math.min(revision, page.revision);
+      path = page.next;
+    }
+    return { keys, revision };
   }
 
   /** The keys below `root` that start with the text, which needs no scan, followed by case-insensitive substring matches. */
@@ -242,14 +268,21 @@ export class Api {
   /** Calls with the same `id` apply the write at most once. */
   async write(write: Write, id: string): Promise<void> {
     const headers = { "Idempotency-Key": id, "Content-Type": "application/json" };
-    if (write.kind === "delete-folder") {
-      const path = pathOf("/v1/kv", { prefix: write.key, confirm: write.keys.length });
-      await this.#json(path, { method: "DELETE", headers }).catch((error: unknown) => {
-        if (!(error instanceof ApiError) || error.problem.code !== "cross_shard") throw error;
-        // A request id is valid in only one group. The expected count still stops a retry from deleting a changed folder.
-        return this.#json(path, { method: "DELETE" });
-      });
-    } else await this.#json("/v1/txn", { method: "POST", headers, body: JSON.stringify(txnOf(write)) });
+    try {
+      await this.#json("/v1/txn", { method: "POST", headers, body: JSON.stringify(txnOf(write)) });
+    } catch (error) {
+      if (write.kind !== "delete-folder" || problemOf(error).code !== "cross_shard") throw error;
+      await this.#deleteSharded(write.key, write);
+    }
+  }
+
+  /** No transaction spans shards, so this compares the folder with its preview just before it deletes. */
+  async #deleteSharded(prefix: Uint8Array, preview: Folder): Promise<void> {
+    const shown = new Map(preview.keys.map(({ key, revision }) => [toHex(key), revision]));
+    const { keys } = await this.folder(prefix);
+    if (keys.some(({ key, revision }) => shown.get(toHex(key)) !== revision))
+      throw new ApiError({ ...refusal("the folder has changed").problem, code: "condition_failed" });
+    await this.#json(pathOf("/v1/kv", { prefix, confirm: keys.length }), { method: "DELETE" });
   }
 
   /** The keys below a prefix that have changed, in ascending order. Optionally includes unchanged keys. */
@@ -423,15 +456,30 @@ function changeOf(item: Item): ShownChange {
   return { ...stampOf(item), key: bytesIn(item, "key"), revision: item.revision, value, isCreation };
 }
 
-function txnOf(write: Exclude<Write, { kind: "delete-folder" }>): object {
+function txnOf(write: Write): object {
+  const [compare, step] = guardedStep(write);
+  // biome-ignore lint/suspicious/noThenProperty: the HTTP interface names the branch so.
+  return { compare: [compare], then: [step] };
+}
+
+function guardedStep(write: Write): readonly [compare: object, step: object] {
+  if (write.kind === "delete-folder") {
+    const range = { prefix_b64: toBase64(write.key) };
+    return [
+      { ...range, is: "<", revision: write.revision + 1 },
+      { ...range, op: "delete-range" },
+    ];
+  }
   const key = { key_b64: toBase64(write.key) };
   const condition = write.seen === undefined ? { exists: false } : { revision: write.seen.revision };
   const stored = write.kind === "put" && {
     value_b64: toBase64(write.value),
     ...(write.ttl === "" ? { keep_ttl: true } : { ttl: write.ttl }),
   };
-  // biome-ignore lint/suspicious/noThenProperty: the HTTP interface names the branch so.
-  return { compare: [{ ...key, ...condition }], then: [{ op: write.kind, ...key, ...stored }] };
+  return [
+    { ...key, ...condition },
+    { op: write.kind, ...key, ...stored },
+  ];
 }
 
 /** Parses a response stream, yielding the complete server-sent events after each chunk. */

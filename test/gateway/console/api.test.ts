@@ -87,12 +87,13 @@ t.test("a write applies once, keeps the expiry, and fails if the preview is out 
     const put: Write = { kind: "put", key, seen, value: unescaped("2"), ttl: "" };
     for (const id of ["twice", "twice"]) await api.write(put, id);
     t.match(await api.get(key, seen), { version: 2, value: put.value, ttlMs: Number });
+    const folder = await api.folder(unescaped("f/"));
     await client.put("f/b", "1");
     const outdated: Write[] = [
       put,
       { ...put, seen: undefined },
       { kind: "delete", key, seen },
-      { kind: "delete-folder", key: unescaped("f/"), keys: [key] },
+      { kind: "delete-folder", key: unescaped("f/"), ...folder },
     ];
     for (const write of outdated)
       t.match(await api.write(write, crypto.randomUUID()).catch(problemOf), CONFLICT);

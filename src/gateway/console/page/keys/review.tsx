@@ -41,7 +41,7 @@ export function Review({ write, isOvertaken, onBack, onDone }: ReviewProps): VNo
       )}
       {write.kind === "delete-folder" ? (
         write.keys.length > 0 && (
-          <Value bytes={new TextEncoder().encode(write.keys.map(escaped).join("\n"))} />
+          <Value bytes={new TextEncoder().encode(write.keys.map(({ key }) => escaped(key)).join("\n"))} />
         )
       ) : (
         <Difference before={write.seen?.value} after={write.kind === "put" ? write.value : undefined} />
@@ -74,7 +74,7 @@ function verbOf(write: Write): string {
 }
 
 function conditionOf(write: Write): string {
-  if (write.kind === "delete-folder") return `the folder still has ${counted(write.keys.length, "key")}`;
+  if (write.kind === "delete-folder") return "no key of the folder is written after this preview";
   return write.seen === undefined
     ? "the key still does not exist"
     : `the key is still at revision ${write.seen.revision}`;

@@ -1,9 +1,7 @@
 import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { SLOT_KEYS_MAX } from "../../../../core/base/limits.ts";
-import type { Api, Write } from "../../api.ts";
-import { formatNumber } from "../../format.ts";
-import { problemOf, refusal } from "../../problem.ts";
+import type { Write } from "../../api.ts";
+import { problemOf } from "../../problem.ts";
 import { Notice } from "../notice.tsx";
 import { linkTo } from "../route.ts";
 import { useViewer } from "../viewer.ts";
@@ -65,7 +63,10 @@ function Count({ prefix, onReady, onCancel }: CountProps): VNode {
   const { api } = useViewer();
   const [reason, setReason] = useState<string>();
   useEffect(() => {
-    folderDeletion(api, prefix).then(onReady, (error) => setReason(problemOf(error).detail));
+    api.folder(prefix).then(
+      (folder) => onReady({ kind: "delete-folder", key: prefix, ...folder }),
+      (error) => setReason(problemOf(error).detail),
+    );
   }, []);
   return (
     <div class="stack">
@@ -77,16 +78,4 @@ function Count({ prefix, onReady, onCancel }: CountProps): VNode {
       </div>
     </div>
   );
-}
-
-async function folderDeletion(api: Api, prefix: Uint8Array): Promise<Write> {
-  const keys: Uint8Array[] = [];
-  for await (const page of api.keys(prefix)) {
-    keys.push(...page);
-    if (keys.length > SLOT_KEYS_MAX)
-      throw refusal(
-        `this folder has more than ${formatNumber(SLOT_KEYS_MAX)} keys, too many for one write; use kvcli del --prefix`,
-      );
-  }
-  return { kind: "delete-folder", key: prefix, keys };
 }
