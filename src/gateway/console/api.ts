@@ -26,6 +26,7 @@ import { formatNumber } from "./format.ts";
 import type { AuditRow, LeaseRow, Load, LockRow, PastKey, PrincipalRow, Space, Stamp } from "./listings.ts";
 import { mapped, merged, type Pages } from "./pages.ts";
 import { ApiError, type Problem, problemOf, refusal, UNREACHABLE } from "./problem.ts";
+import { ALL_KEYS, isBefore, type KeyRange, partsBelow } from "./readable.ts";
 import type {
   ClusterReport,
   HistoryReport,
@@ -133,10 +134,12 @@ type Options = Pick<RequestInit, "method" | "body" | "signal"> & {
 export class Api {
   readonly #base: string;
   readonly #headers: Readonly<Record<string, string>>;
+  readonly #readable: readonly KeyRange[];
 
-  /** `base` is the address of the page. */
-  constructor(base: string, token: string | undefined) {
+  /** `base` is the address of the page. The tree and the search cover only the `readable` keys. */
+  constructor(base: string, token: string | undefined, readable = ALL_KEYS) {
     this.#base = base;
+    this.#readable = readable;
     this.#headers = token === undefined ? {} : { Authorization: `Bearer ${token}` };
   }
 
@@ -154,23 +157,32 @@ export class Api {
 
   /** The keys and folders directly below a prefix. Skips the contents of a folder, however large. */
   async *children(prefix: Uint8Array): Pages<FolderItem> {
-    const end = prefixEnd(prefix);
-    const from = (start: Uint8Array) =>
-      pathOf("/v1/kv", { start, end, keys_only: true, limit: TREE_PAGE_KEYS });
-    for (let path = from(prefix); ; ) {
-      const { items, next } = await this.#json<Listing<"items">>(path);
-      const entries = items.map((item) => entryOf(bytesIn(item, "key"), prefix));
-      yield [...new Map(entries.map((entry) => [toHex(entry.key), entry])).values()];
-      if (next === null) return;
-      const last = entries.at(-1);
-      const behind = last?.isFolder === true ? prefixEnd(last.key) : undefined;
-      path = behind === undefined ? next : from(behind);
+    // Several ranges may lie in one folder.
+    let listed: Uint8Array | undefined;
+    for (const { start: first, end } of partsBelow(this.#readable, prefix)) {
+      const from = (start: Uint8Array) =>
+        pathOf("/v1/kv", { start, end, keys_only: true, limit: TREE_PAGE_KEYS });
+      let path: string | null = from(first);
+      while (path !== null) {
+        const { items, next }: Listing<"items"> = await this.#json(path);
+        const entries: FolderItem[] = items.map((item) => entryOf(bytesIn(item, "key"), prefix));
+        const distinct = new Map(entries.map((entry) => [toHex(entry.key), entry]));
+        if (listed !== undefined) distinct.delete(toHex(listed));
+        yield [...distinct.values()];
+        const last: FolderItem | undefined = entries.at(-1);
+        listed = last?.key ?? listed;
+        const behind: Uint8Array | undefined = last?.isFolder === true ? prefixEnd(last.key) : undefined;
+        if (next === null || behind === undefined) path = next;
+        else path = isBefore(behind, end) ? from(behind) : null;
+      }
     }
   }
 
   async *keys(prefix: Uint8Array): Pages<Uint8Array> {
-    const path = pathOf("/v1/kv", { prefix, keys_only: true, limit: SCAN_PAGE_KEYS });
-    for await (const items of this.#pages(path, "items")) yield items.map((item) => bytesIn(item, "key"));
+    for (const part of partsBelow(this.#readable, prefix)) {
+      const path = pathOf("/v1/kv", { ...part, keys_only: true, limit: SCAN_PAGE_KEYS });
+      for await (const items of this.#pages(path, "items")) yield items.map((item) => bytesIn(item, "key"));
+    }
   }
 
   /** All keys below a prefix. Throws if they are too many to delete in one write. */
@@ -202,7 +214,10 @@ export class Api {
 
   /** Undefined if there is no such key. The value is fetched only if it differs from `known`. */
   async get(key: Uint8Array, known?: Stored): Promise<Stored | undefined> {
-    const path = pathOf("/v1/kv", { prefix: key, limit: 1, keys_only: known !== undefined });
+    // The viewer may be allowed to read a key, but not the longer keys that start with it.
+    const part = partsBelow(this.#readable, key).find(({ start }) => equalBytes(start, key));
+    const range = { start: key, end: part?.end ?? prefixEnd(key) };
+    const path = pathOf("/v1/kv", { ...range, limit: 1, keys_only: known !== undefined });
     const [item] = (await this.#json<Listing<"items">>(path)).items;
     if (item === undefined || !equalBytes(bytesIn(item, "key"), key)) return undefined;
     if (known !== undefined && known.revision !== item.revision) return this.get(key);

@@ -7,8 +7,8 @@ export interface SessionReport {
   readonly mayWrite: boolean;
   /** Whether the viewer may see the load, the audit trail and the principals. */
   readonly isAdmin: boolean;
-  /** The viewer may access only keys with this prefix. */
-  readonly prefixHex: string;
+  /** The ranges that the viewer may read, sorted by their start. They may overlap. */
+  readonly readable: readonly { readonly startHex: string; readonly endHex: string | undefined }[];
 }
 
 /** A snapshot of the cluster's status. Its metrics are undefined while there is no leader. */

@@ -3,10 +3,12 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import t from "tap";
 import type { Client } from "../../../src/client/client.ts";
+import { toHex } from "../../../src/core/base/bytes.ts";
 import { Api, type Watched, type Write } from "../../../src/gateway/console/api.ts";
 import { escaped, unescaped } from "../../../src/gateway/console/bytes-text.ts";
 import type { Pages } from "../../../src/gateway/console/pages.ts";
 import { problemOf } from "../../../src/gateway/console/problem.ts";
+import { prefixesOf, readableRanges } from "../../../src/gateway/console/readable.ts";
 import { ConsoleService } from "../../../src/gateway/process/console/console-service.ts";
 import { SystemTimers } from "../../../src/system/io/system-timers.ts";
 import { withSharedCluster } from "../../framework/clusters/shared-cluster.ts";
@@ -41,6 +43,30 @@ t.test("the tree skips the contents of a folder, and a search finds keys on any 
     t.strictSame(await found("", "zed"), ["zed", "a/Zed"]);
     t.strictSame(await found("", "/x"), ["\\xff/x"]);
     t.strictSame(await found("a/", "zed"), ["a/Zed"]);
+  }),
+);
+
+t.test("the tree and a search cover all readable ranges, and list each folder once", (t) =>
+  withSharedCluster(async (cluster, client) => {
+    const keys = ["a/x/1", "a/x/deep/1", "a/y/1", "a/z/1", "b/1", "c1", "c12"];
+    await client.putAll(keys.map((key) => [key, ""] as const));
+    const hex = (text: string) => toHex(unescaped(text));
+    const readable = [
+      { startHex: hex("a/x/"), endHex: hex("a/x0") },
+      { startHex: hex("a/x/deep/"), endHex: hex("a/x/deep0") },
+      { startHex: hex("a/z/"), endHex: hex("a/z0") },
+      { startHex: hex("c1"), endHex: hex("c1\\x00") },
+    ];
+    const ranges = readableRanges({ readable });
+    t.strictSame(prefixesOf(ranges).map(escaped), ["a/x/", "a/z/"]);
+    const api = new Api(cluster.urls()[0]!, undefined, ranges);
+    const level = async (prefix: string) =>
+      (await all(api.children(unescaped(prefix)))).flat().map(({ key }) => escaped(key));
+    t.strictSame(await level(""), ["a/", "c1"]);
+    t.strictSame(await level("a/"), ["a/x/", "a/z/"]);
+    const found = (await all(api.search(ROOT, "1"))).flat().map(escaped);
+    t.strictSame(found, ["a/x/1", "a/x/deep/1", "a/z/1", "c1"]);
+    t.ok(await api.get(unescaped("c1")));
   }),
 );
 

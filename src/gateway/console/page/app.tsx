@@ -63,6 +63,7 @@ export function App(): VNode {
       <Header view={view} health={health} />
       <main class={problem === undefined ? "stack" : "stack stale"}>
         <Notice text={problem && `No update since ${answeredAt}: ${problem.detail}`} />
+        <Prefixes route={route} />
         {other ?? (report && <ClusterView report={report} />)}
       </main>
       <footer class="muted">
@@ -76,6 +77,22 @@ export function App(): VNode {
         ))}
       </footer>
     </>
+  );
+}
+
+/** These views show one prefix at a time, so a user who may read several needs links to the others. */
+function Prefixes({ route: { view, settings } }: { readonly route: Route }): VNode | null {
+  const { prefixes } = useViewer();
+  if (prefixes.length < 2 || !["changes", "past", "space"].includes(view)) return null;
+  return (
+    <nav class="muted" aria-label="Prefixes">
+      Your prefixes:{" "}
+      {prefixes.map((prefix) => (
+        <a key={escaped(prefix)} class="example" href={linkTo(view, prefix, settings)}>
+          {escaped(prefix)}
+        </a>
+      ))}
+    </nav>
   );
 }
 

@@ -1,8 +1,9 @@
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { EMPTY_BYTES, fromHex } from "../../../core/base/bytes.ts";
+import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { Api } from "../api.ts";
 import { problemOf } from "../problem.ts";
+import { prefixesOf, readableRanges } from "../readable.ts";
 import { App } from "./app.tsx";
 import { Notice } from "./notice.tsx";
 import { type Viewer, ViewerContext } from "./viewer.ts";
@@ -23,12 +24,15 @@ export function Gate(): VNode | null {
     setState({ kind: "out", reason });
   };
   const signIn = async (token: string | undefined): Promise<void> => {
-    const api = new Api(location.href, token);
     try {
-      const session = await api.session();
+      const session = await new Api(location.href, token).session();
       if (token !== undefined) sessionStorage.setItem(TOKEN, token);
-      const root = fromHex(session.prefixHex) ?? EMPTY_BYTES;
-      setState({ kind: "in", viewer: { ...session, api, root, signOut } });
+      const ranges = readableRanges(session);
+      const api = new Api(location.href, token, ranges);
+      const prefixes = prefixesOf(ranges);
+      const root = prefixes[0] ?? EMPTY_BYTES;
+      const treeRoot = ranges.length === 1 ? root : EMPTY_BYTES;
+      setState({ kind: "in", viewer: { ...session, api, prefixes, root, treeRoot, signOut } });
     } catch (error) {
       const { code, detail } = problemOf(error);
       signOut(token === undefined && code === "unauthenticated" ? undefined : detail);

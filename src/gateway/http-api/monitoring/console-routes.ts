@@ -1,6 +1,7 @@
 import { EMPTY_BYTES, toHex } from "../../../core/base/bytes.ts";
+import { type Grant, prefixGrant } from "../../../core/kv/access/grants.ts";
 import { isUnrestricted } from "../../../core/kv/access/principal.ts";
-import { mayWrite } from "../../../core/kv/access/rights.ts";
+import { mayWrite, type Rights } from "../../../core/kv/access/rights.ts";
 import type { ClusterReport, HistoryReport, SessionReport } from "../../console/reports.ts";
 import { bearerOf } from "../access/authenticator.ts";
 import { plainJson } from "../http/answer.ts";
@@ -72,7 +73,9 @@ export function consoleRoutes(
       principal: rights?.id,
       mayWrite: rights === undefined || mayWrite(rights),
       isAdmin: rights === undefined || isUnrestricted(rights),
-      prefixHex: toHex(rights?.prefix ?? EMPTY_BYTES),
+      readable: grantsOf(rights)
+        .filter(({ access }) => access !== "write")
+        .map(({ start, end }) => ({ startHex: toHex(start), endHex: end && toHex(end) })),
     })),
     report("/console/cluster", ({ rights }, { headers }) =>
       source.cluster(rights && bearerOf(headers.authorization ?? "")),
@@ -80,6 +83,11 @@ export function consoleRoutes(
     report("/console/history", async () => source.history()),
     ...consoleKubeRoutes(source.kube),
   ];
+}
+
+function grantsOf(rights: Rights | undefined): readonly Grant[] {
+  const ofRole = rights?.role === "none" ? [] : [prefixGrant("read", rights?.prefix ?? EMPTY_BYTES)];
+  return rights?.grants ?? ofRole;
 }
 
 type Report = SessionReport | ClusterReport | HistoryReport;

@@ -39,8 +39,8 @@ export function Children({ prefix, selected }: Selection & { readonly prefix: Ui
 }
 
 export function Matches({ text, selected }: Selection & { readonly text: string }): VNode {
-  const { api, root } = useViewer();
-  const paged = usePages(() => api.search(root, text), ROWS, useContext(EditingContext).generation);
+  const { api, treeRoot } = useViewer();
+  const paged = usePages(() => api.search(treeRoot, text), ROWS, useContext(EditingContext).generation);
   return (
     <>
       <ul aria-label="Matches">

@@ -13,7 +13,7 @@ const TYPING_MS = 200;
 
 /** The tree or the matches of a search, beside the selected key. A phone shows one of the two. */
 export function KeysView({ selected }: { readonly selected: Uint8Array | undefined }): VNode {
-  const { root, mayWrite } = useViewer();
+  const { root, treeRoot, prefixes, mayWrite } = useViewer();
   const [typed, setTyped] = useState("");
   const [wanted, setWanted] = useState("");
   const [intent, setIntent] = useState<Intent>();
@@ -49,7 +49,7 @@ export function KeysView({ selected }: { readonly selected: Uint8Array | undefin
                 type="button"
                 class="primary"
                 aria-keyshortcuts="n"
-                onClick={() => setIntent({ kind: "edit", key: root, seen: undefined })}
+                onClick={() => setIntent({ kind: "edit", key: treeRoot, seen: undefined })}
               >
                 New key
               </button>
@@ -57,12 +57,12 @@ export function KeysView({ selected }: { readonly selected: Uint8Array | undefin
           </div>
           {root.length > 0 && (
             <p class="muted">
-              Your token gives access to the keys below <code>{escaped(root)}</code>
+              Your token gives access to the keys below <code>{prefixes.map(escaped).join(", ")}</code>
             </p>
           )}
           <div class="tree">
             {wanted === "" ? (
-              <Children prefix={root} selected={selected} />
+              <Children prefix={treeRoot} selected={selected} />
             ) : (
               <Matches key={wanted} text={wanted} selected={selected} />
             )}

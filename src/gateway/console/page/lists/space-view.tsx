@@ -1,4 +1,5 @@
 import type { VNode } from "preact";
+import { startsWith } from "../../api.ts";
 import { escaped, unescaped } from "../../bytes-text.ts";
 import { formatNumber, size } from "../../format.ts";
 import type { Space } from "../../listings.ts";
@@ -33,7 +34,7 @@ export function SpaceView({ route }: { readonly route: Route }): VNode {
 }
 
 function Folder({ route }: { readonly route: Route }): VNode {
-  const { api, root } = useViewer();
+  const { api, root, prefixes } = useViewer();
   const { at: prefix = root, settings } = route;
   const separator = unescaped(settings["separator"] ?? "/");
   const wanted = { prefix, separator, keys: settings["keys"] !== undefined };
@@ -59,16 +60,14 @@ function Folder({ route }: { readonly route: Route }): VNode {
     },
     ...Object.entries(NUMBERS).map(([title, cell]) => ({ title, kind: "figure", cell }) as const),
   ];
+  const top = prefixes.find((readable) => startsWith(prefix, readable)) ?? root;
   const above = prefix.subarray(0, prefix.subarray(0, -1).lastIndexOf(separator[0] ?? 0) + 1);
   return (
     <>
       <div class="bar">
         <h1 class="grow">{prefix.length === 0 ? "All keys" : <span class="key">{escaped(prefix)}</span>}</h1>
-        {prefix.length > root.length && (
-          <a
-            href={linkTo("space", above.length < root.length ? root : above, settings)}
-            aria-keyshortcuts="u"
-          >
+        {prefix.length > top.length && (
+          <a href={linkTo("space", above.length < top.length ? top : above, settings)} aria-keyshortcuts="u">
             ↑ Up
           </a>
         )}
