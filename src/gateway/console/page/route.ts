@@ -1,5 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
 import { escaped, unescaped } from "../bytes-text.ts";
+import { mayDiscard } from "./unsaved.ts";
 
 /** These views require admin permissions. */
 export const ADMIN_VIEWS = ["load", "audit", "principals"] as const;
@@ -34,7 +35,14 @@ export function linkTo(view: Route["view"], at?: Uint8Array, settings: Route["se
 export function useRoute(): Route {
   const [route, setRoute] = useState(currentPlace);
   useEffect(() => {
-    const update = (): void => setRoute(currentPlace());
+    let shown = { view: route.view, address: location.href };
+    const update = (): void => {
+      const next = currentPlace();
+      if (next.view === shown.view || mayDiscard()) {
+        shown = { view: next.view, address: location.href };
+        setRoute(next);
+      } else history.pushState(null, "", shown.address);
+    };
     addEventListener("hashchange", update);
     update();
     return () => removeEventListener("hashchange", update);

@@ -1,11 +1,13 @@
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
+import { TTL_MS_MAX, TTL_MS_MIN } from "../../../../core/base/limits.ts";
 import { DURATION_FORMS, durationMs } from "../../../../core/base/text/duration.ts";
 import type { Stored, Write } from "../../api.ts";
 import { editableText, escaped, unescaped, valueBytes } from "../../bytes-text.ts";
 import { problemOf } from "../../problem.ts";
 import { Notice } from "../notice.tsx";
+import { useUnsaved } from "../unsaved.ts";
 import { useViewer } from "../viewer.ts";
 
 /** Keeps the browser from correcting or remembering what is typed. */
@@ -24,6 +26,8 @@ export function Editor({ name, seen, onReady, onCancel }: EditorProps): VNode {
   const { api } = useViewer();
   const initial = useMemo(() => editableText(seen?.value ?? EMPTY_BYTES), [seen]);
   const [reason, setReason] = useState<string>();
+  const [hasTyped, setHasTyped] = useState(false);
+  useUnsaved(hasTyped);
   const isNew = seen === undefined;
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
@@ -31,8 +35,8 @@ export function Editor({ name, seen, onReady, onCancel }: EditorProps): VNode {
     const key = unescaped(`${form.get("key")}`);
     const value = valueBytes({ text: `${form.get("value")}`, isEscaped: form.has("escapes") });
     const ttl = `${form.get("ttl")}`.trim();
-    if (ttl !== "" && durationMs(ttl) === undefined)
-      return setReason(`'${ttl}' is not a duration; write it as ${DURATION_FORMS}`);
+    const flaw = ttl === "" ? undefined : ttlFlaw(ttl);
+    if (flaw !== undefined) return setReason(flaw);
     try {
       onReady({ kind: "put", key, value, ttl, seen: await api.get(key) });
       setReason(undefined);
@@ -41,7 +45,7 @@ export function Editor({ name, seen, onReady, onCancel }: EditorProps): VNode {
     }
   };
   return (
-    <form class="stack" onSubmit={submit}>
+    <form class="stack" onSubmit={submit} onInput={() => setHasTyped(true)}>
       <h2>{isNew ? "New key" : "Edit the value"}</h2>
       <label>
         Key
@@ -83,4 +87,11 @@ export function Editor({ name, seen, onReady, onCancel }: EditorProps): VNode {
       </div>
     </form>
   );
+}
+
+function ttlFlaw(ttl: string): string | undefined {
+  const ms = durationMs(ttl);
+  if (ms === undefined) return `'${ttl}' is not a duration; write it as ${DURATION_FORMS}`;
+  if (ms >= TTL_MS_MIN && ms <= TTL_MS_MAX) return undefined;
+  return `a key cannot expire after ${ttl}; enter ${TTL_MS_MIN}ms to ten years, or leave the field empty`;
 }

@@ -43,7 +43,9 @@ export function KeyDetail({ name: key }: { readonly name: Uint8Array }): VNode {
       </a>
       <section class="card stack" aria-label="Record">
         <div class="bar">
-          <h1 class="grow key">{escaped(key)}</h1>
+          <h1 class="grow key" tabIndex={-1}>
+            {escaped(key)}
+          </h1>
           {begin && seen && (
             <>
               {isEditable && (

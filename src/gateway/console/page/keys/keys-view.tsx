@@ -60,7 +60,7 @@ export function KeysView({ selected }: { readonly selected: Uint8Array | undefin
               Your token gives access to the keys below <code>{prefixes.map(escaped).join(", ")}</code>
             </p>
           )}
-          <div class="tree">
+          <div class="tree" tabIndex={-1}>
             {wanted === "" ? (
               <Children prefix={treeRoot} selected={selected} />
             ) : (

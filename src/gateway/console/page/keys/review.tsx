@@ -11,14 +11,14 @@ import { Difference, Value } from "./value.tsx";
 
 interface ReviewProps {
   readonly write: Write;
-  /** Whether the key has changed since editing began. */
-  readonly isOvertaken: boolean;
+  /** How the stored key differs from what the user assumed while editing. */
+  readonly surprise: string | undefined;
   readonly onBack: () => void;
   readonly onDone: () => void;
 }
 
 /** Shows what a write will do, and applies it on request. The focus starts on the harmless button. */
-export function Review({ write, isOvertaken, onBack, onDone }: ReviewProps): VNode {
+export function Review({ write, surprise, onBack, onDone }: ReviewProps): VNode {
   const { api } = useViewer();
   const [id] = useState(() => toHex(crypto.getRandomValues(new Uint8Array(16))));
   const [problems, setProblems] = useState<readonly Problem[]>([]);
@@ -34,11 +34,7 @@ export function Review({ write, isOvertaken, onBack, onDone }: ReviewProps): VNo
     <div class="stack">
       <h2>{verb}</h2>
       <p class="key">{escaped(write.key)}</p>
-      {isOvertaken && (
-        <p class="notice warning">
-          This key has changed since you started editing it. You would overwrite that change.
-        </p>
-      )}
+      {surprise !== undefined && <p class="notice warning">{surprise}</p>}
       {write.kind === "delete-folder" ? (
         write.keys.length > 0 && (
           <Value bytes={new TextEncoder().encode(write.keys.map(({ key }) => escaped(key)).join("\n"))} />

@@ -4,6 +4,7 @@ import type { Write } from "../../api.ts";
 import { problemOf } from "../../problem.ts";
 import { Notice } from "../notice.tsx";
 import { linkTo } from "../route.ts";
+import { mayDiscard } from "../unsaved.ts";
 import { useViewer } from "../viewer.ts";
 import type { Intent } from "./editing.ts";
 import { Editor } from "./editor.tsx";
@@ -24,13 +25,28 @@ export function WriteDialog({
     () => dialog.current?.querySelector<HTMLElement>(":scope > :not([hidden]) [autofocus]")?.focus(),
     [write],
   );
-  const close = (): void => dialog.current?.close();
+  const isFinished = useRef(false);
+  const close = (): void => {
+    isFinished.current = true;
+    dialog.current?.close();
+  };
+  // A browser does not always let a page cancel the Escape key, so the dialog opens again instead.
+  const onClosed = (): void => {
+    if (isFinished.current || intent.kind !== "edit" || (write === undefined && mayDiscard())) onClose();
+    else {
+      dialog.current?.showModal();
+      setWrite(undefined);
+    }
+  };
   const finish = (): void => {
     if (write?.kind === "put") location.hash = linkTo("keys", write.key);
     close();
+    // The button that began the write is about to vanish, and would take the focus with it.
+    const heir = write?.kind === "delete-folder" ? ".tree" : "h1.key";
+    if (intent.kind !== "edit") document.querySelector<HTMLElement>(heir)?.focus();
   };
   return (
-    <dialog ref={dialog} class="card" aria-label="Write" onClose={onClose}>
+    <dialog ref={dialog} class="card" aria-label="Write" onClose={onClosed}>
       {intent.kind === "edit" && (
         <div hidden={write !== undefined}>
           <Editor name={intent.key} seen={intent.seen} onReady={setWrite} onCancel={close} />
@@ -41,9 +57,7 @@ export function WriteDialog({
       )}
       {write !== undefined && (
         <Review
-          isOvertaken={
-            intent.kind === "edit" && write.kind === "put" && write.seen?.revision !== intent.seen?.revision
-          }
+          surprise={surpriseOf(intent, write)}
           write={write}
           onBack={intent.kind === "edit" ? () => setWrite(undefined) : close}
           onDone={finish}
@@ -51,6 +65,15 @@ export function WriteDialog({
       )}
     </dialog>
   );
+}
+
+function surpriseOf(intent: Intent, write: Write): string | undefined {
+  if (intent.kind !== "edit" || write.kind !== "put" || write.seen?.revision === intent.seen?.revision)
+    return undefined;
+  if (intent.seen === undefined) return "A key with this name already exists. You would overwrite its value.";
+  return write.seen === undefined
+    ? "This key was deleted since you started editing it. You would create it again."
+    : "This key has changed since you started editing it. You would overwrite that change.";
 }
 
 interface CountProps {
