@@ -460,7 +460,8 @@ function restorePath({ prefix, from, scope, only }: Restore, seen: string | unde
   return pathOf("/v1/restore", { prefix, from, ...kept, only, seen });
 }
 
-function entryOf(key: Uint8Array, prefix: Uint8Array): FolderItem {
+/** The key itself, or the folder directly below `prefix` that holds it. */
+export function entryOf(key: Uint8Array, prefix: Uint8Array): FolderItem {
   const slash = key.indexOf(SLASH, prefix.length);
   return slash === -1 ? { key, isFolder: false } : { key: key.subarray(0, slash + 1), isFolder: true };
 }

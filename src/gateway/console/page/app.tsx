@@ -1,12 +1,12 @@
 import type { VNode } from "preact";
-import { useEffect, useMemo } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import { REGISTRY } from "../../../tools/kube/objects/names.ts";
 import { escaped } from "../bytes-text.ts";
 import { findingsText, timeOfDay } from "../format.ts";
 import type { ClusterReport } from "../reports.ts";
 import { ChangesView } from "./changes-view.tsx";
 import { ClusterView } from "./cluster/cluster-view.tsx";
-import { moveInTree } from "./keyboard.ts";
+import { isShortcut, moveInTree } from "./keyboard.ts";
 import { KeysView } from "./keys/keys-view.tsx";
 import { KubeView } from "./kube/kube-view.tsx";
 import { AuditView } from "./lists/audit-view.tsx";
@@ -36,6 +36,8 @@ const SHORTCUTS: Readonly<Record<Route["view"], Readonly<Record<string, string>>
   principals: {},
   kubernetes: { "/": "namespace", r: "reload" },
 };
+/** The effects that need write access. */
+const WRITING: readonly (string | undefined)[] = ["new", "edit", "delete", "restore"];
 
 interface Health {
   readonly tone: string;
@@ -44,7 +46,7 @@ interface Health {
 
 /** The frame around the views. It shows the cluster's health in all of them. */
 export function App(): VNode {
-  const { api, node, version, root, signOut } = useViewer();
+  const { api, node, version, root, mayWrite, signOut } = useViewer();
   const route = useRoute();
   const { view } = route;
   const periodMs = view === "cluster" ? POLL_MS : HEALTH_POLL_MS;
@@ -58,11 +60,15 @@ export function App(): VNode {
   }, [health.text, problem]);
   // Only the cluster view depends on the report. The others are not re-rendered when it changes.
   const other = useMemo(() => otherView(route, root), [route]);
+  const shortcuts = Object.entries({ "1–9": "views", ...SHORTCUTS[view], t: "theme" }).filter(
+    ([, effect]) => mayWrite || !WRITING.includes(effect),
+  );
   return (
     <>
       <Header view={view} health={health} />
       <main class={problem === undefined ? "stack" : "stack stale"}>
         <Notice text={problem && `No update since ${answeredAt}: ${problem.detail}`} />
+        {!mayWrite && <ReadOnly key={view} view={view} />}
         <Prefixes route={route} />
         {other ?? (report && <ClusterView report={report} />)}
       </main>
@@ -70,7 +76,7 @@ export function App(): VNode {
         <span class="grow">
           kvd {version} at {node} · <a href="docs">HTTP interface</a>
         </span>
-        {Object.entries({ "1–9": "views", ...SHORTCUTS[view], t: "theme" }).map(([key, effect]) => (
+        {shortcuts.map(([key, effect]) => (
           <span key={key} class="wide-only">
             <kbd>{key}</kbd> {effect}
           </span>
@@ -78,6 +84,19 @@ export function App(): VNode {
       </footer>
     </>
   );
+}
+
+/** Tells a reader why the shortcut of a write does nothing. */
+function ReadOnly({ view }: Pick<Route, "view">): VNode {
+  const [effect, setEffect] = useState<string>();
+  useEffect(() => {
+    const note = (event: KeyboardEvent): void =>
+      setEffect(isShortcut(event) ? SHORTCUTS[view][event.key] : undefined);
+    addEventListener("keydown", note, { capture: true });
+    return () => removeEventListener("keydown", note, { capture: true });
+  }, []);
+  const text = "Your token is read-only. To change keys, sign in with one that has write access.";
+  return <Notice text={WRITING.includes(effect) ? text : undefined} />;
 }
 
 /** These views show one prefix at a time, so a user who may read several needs links to the others. */

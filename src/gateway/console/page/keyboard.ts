@@ -2,11 +2,16 @@ const TYPING = "input:not([type=range]), textarea, select, dialog";
 
 const isChord = ({ ctrlKey, metaKey, altKey }: KeyboardEvent): boolean => ctrlKey || metaKey || altKey;
 
+/** Whether the key is meant for the page, and not for the browser or a field. */
+export function isShortcut(event: KeyboardEvent): boolean {
+  const { target } = event;
+  return !isChord(event) && !(target instanceof Element && target.closest(TYPING) !== null);
+}
+
 /** Activates the control whose `aria-keyshortcuts` is the pressed key. */
 export function pressShortcut(event: KeyboardEvent): void {
-  const { target, key } = event;
-  if (isChord(event) || (target instanceof Element && target.closest(TYPING) !== null)) return;
-  const control = document.querySelector<HTMLElement>(`[aria-keyshortcuts="${CSS.escape(key)}"]`);
+  if (!isShortcut(event)) return;
+  const control = document.querySelector<HTMLElement>(`[aria-keyshortcuts="${CSS.escape(event.key)}"]`);
   if (control === null) return;
   event.preventDefault();
   control.focus();

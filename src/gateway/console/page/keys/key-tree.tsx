@@ -1,9 +1,10 @@
 import type { VNode } from "preact";
-import { useContext, useEffect, useState } from "preact/hooks";
+import { useContext, useEffect, useRef, useState } from "preact/hooks";
 import { equalBytes } from "../../../../core/base/bytes.ts";
-import { startsWith } from "../../api.ts";
+import { entryOf, type FolderItem, startsWith } from "../../api.ts";
 import { escaped } from "../../bytes-text.ts";
 import { ownShortcut } from "../keyboard.ts";
+import { useAnswer } from "../polling.ts";
 import { linkTo } from "../route.ts";
 import { useViewer } from "../viewer.ts";
 import { EditingContext } from "./editing.ts";
@@ -23,17 +24,26 @@ interface RowProps extends Selection {
 /** One level of the tree. A folder loads its own level when it is opened. */
 export function Children({ prefix, selected }: Selection & { readonly prefix: Uint8Array }): VNode {
   const { api } = useViewer();
-  const paged = usePages(() => api.children(prefix), ROWS, useContext(EditingContext).generation);
+  const { generation } = useContext(EditingContext);
+  const paged = usePages(() => api.children(prefix), ROWS, generation);
+  const rowOf = ({ key, isFolder }: FolderItem): VNode => {
+    const Row = isFolder ? Folder : Leaf;
+    const label = escaped(key.subarray(prefix.length)) || escaped(key);
+    return <Row key={escaped(key)} name={key} label={label} selected={selected} />;
+  };
+  // A link may lead to a key beyond the loaded rows, or to one that is newer than they are.
+  const linked = selected && startsWith(selected, prefix) ? entryOf(selected, prefix) : undefined;
+  const isUnlisted = linked && paged.items?.every(({ key }) => !equalBytes(key, linked.key));
+  const sought = isUnlisted ? selected : undefined;
+  const { value: exists } = useAnswer(
+    async () => sought !== undefined && (await api.get(sought)) !== undefined,
+    sought && `${generation} ${escaped(sought)}`,
+  );
   return (
     <div class="level">
-      <ul>
-        {paged.items?.map(({ key, isFolder }) => {
-          const Row = isFolder ? Folder : Leaf;
-          const label = escaped(key.subarray(prefix.length)) || escaped(key);
-          return <Row key={escaped(key)} name={key} label={label} selected={selected} />;
-        })}
-      </ul>
+      <ul>{paged.items?.map(rowOf)}</ul>
       <ListEnd paged={paged} empty="There are no keys here." />
+      {exists && linked && <ul>{rowOf(linked)}</ul>}
     </div>
   );
 }
@@ -54,13 +64,14 @@ export function Matches({ text, selected }: Selection & { readonly text: string 
 }
 
 function Leaf({ name, label, selected }: RowProps): VNode {
+  const link = useRef<HTMLAnchorElement>(null);
+  const isSelected = selected !== undefined && equalBytes(name, selected);
+  useEffect(() => {
+    if (isSelected) link.current?.scrollIntoView({ block: "nearest" });
+  }, [isSelected]);
   return (
     <li>
-      <a
-        class="entry"
-        href={linkTo("keys", name)}
-        aria-current={selected !== undefined && equalBytes(name, selected)}
-      >
+      <a ref={link} class="entry" href={linkTo("keys", name)} aria-current={isSelected}>
         {label}
       </a>
     </li>

@@ -6,6 +6,7 @@ import { Notice } from "../notice.tsx";
 
 /** The request limit per click, so that a search never scans a large store unprompted. */
 const REQUESTS_MAX = 25;
+const RETRY_MS = 2_000;
 
 export interface Paged<Item> {
   /** Undefined until the first ones are loaded. */
@@ -15,13 +16,22 @@ export interface Paged<Item> {
   readonly more?: () => void;
 }
 
-/** Shows a list `step` items at a time. When `trigger` changes, the old items stay until the new ones are there. */
+/**
+ * Shows a list `step` items at a time. It loads again when `trigger` changes, and after a temporary failure. The old
+ * items stay until the new ones are there.
+ */
 export function usePages<Item>(
   open: (signal: AbortSignal) => Pages<Item>,
   step: number,
   trigger: unknown,
 ): Paged<Item> {
   const [paged, setPaged] = useState<Paged<Item>>({});
+  const [retries, setRetries] = useState(0);
+  useEffect(() => {
+    if (paged.problem?.retryable !== true) return undefined;
+    const timer = setTimeout(() => setRetries(retries + 1), RETRY_MS);
+    return () => clearTimeout(timer);
+  }, [paged]);
   useEffect(() => {
     const stop = new AbortController();
     const pages = open(stop.signal);
@@ -37,7 +47,10 @@ export function usePages<Item>(
       return { items, more: () => void show(items.length + step) };
     };
     const show = async (wanted: number): Promise<void> => {
-      const next = await load(wanted).catch((error) => ({ items: loaded, problem: problemOf(error) }));
+      const next = await load(wanted).catch((error) => ({
+        items: loaded.length > 0 ? loaded : paged.items,
+        problem: problemOf(error),
+      }));
       if (!isOver) setPaged(next);
       isOver ||= next.problem !== undefined;
     };
@@ -46,7 +59,7 @@ export function usePages<Item>(
       isOver = true;
       stop.abort();
     };
-  }, [trigger]);
+  }, [trigger, retries]);
   return paged;
 }
 
