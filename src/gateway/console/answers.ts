@@ -57,7 +57,7 @@ export type Audited = Octets<"start" | "end"> &
 export type ListedPrincipal = Octets<"prefix"> &
   Pick<PrincipalRow, "id" | "role" | "also"> & { grace_left_ms: number | null };
 export type Leased = Metrics<"id" | "ttl_ms" | "time_left_ms" | "key_count">;
-export type Locked = Octets<"name" | "value"> &
+export type Locked = Octets<"name"> &
   Metrics<"lease" | "fencing_token" | "waiting"> & { time_left_ms: number | null };
 
 export type Listing<Name extends string, Row = Item> = Record<Name, readonly Row[]> & {
@@ -128,14 +128,7 @@ export function auditRowOf(entry: Audited): AuditRow {
 export function lockRowOf(lock: Locked): LockRow {
   const { lease, waiting, fencing_token: fencingToken } = lock;
   const timeLeftMs = lock.time_left_ms ?? undefined;
-  return {
-    name: bytesIn(lock, "name"),
-    value: bytesIn(lock, "value"),
-    lease,
-    fencingToken,
-    waiting,
-    timeLeftMs,
-  };
+  return { name: bytesIn(lock, "name"), lease, fencingToken, waiting, timeLeftMs };
 }
 
 export function loadOf({ rows, total, estimate, silent }: Loaded): Load {

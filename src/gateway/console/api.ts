@@ -23,7 +23,17 @@ import {
 } from "./answers.ts";
 import { contains, escaped, toBase64, unescaped } from "./bytes-text.ts";
 import { formatNumber } from "./format.ts";
-import type { AuditRow, LeaseRow, Load, LockRow, PastKey, PrincipalRow, Space, Stamp } from "./listings.ts";
+import type {
+  AuditRow,
+  Contender,
+  LeaseRow,
+  Load,
+  LockRow,
+  PastKey,
+  PrincipalRow,
+  Space,
+  Stamp,
+} from "./listings.ts";
 import { mapped, merged, type Pages } from "./pages.ts";
 import { ApiError, type Problem, problemOf, refusal, UNREACHABLE } from "./problem.ts";
 import { ALL_KEYS, isBefore, type KeyRange, partsBelow } from "./readable.ts";
@@ -44,6 +54,8 @@ const SCAN_PAGE_KEYS = 1_000;
 export const RECENT_REVISIONS = 200;
 const HISTORY_PAGE_CHANGES = 20;
 const LIST_PAGE_ROWS = 100;
+/** The name of each costs a request. */
+const CONTENDERS_MAX = 10;
 /** Longer than the five seconds after which the node reports a timeout itself. */
 const REQUEST_MS = 15_000;
 /** A node sends an event every five seconds, and ends the stream after ten without a leader. */
@@ -395,6 +407,27 @@ export class Api {
   async locks(): Promise<{ readonly locks: readonly LockRow[]; readonly more: boolean }> {
     const { locks, more } = await this.#json<{ locks: readonly Locked[]; more: boolean }>("/v1/locks");
     return { locks: locks.map(lockRowOf), more };
+  }
+
+  /** The holder of a lock and its first waiters, in their order. Only those not in `known` are looked up in the history. */
+  async contenders(name: Uint8Array, known: readonly Contender[] = []): Promise<readonly Contender[]> {
+    // Each has the key NAME/LEASE, with the id of its lease in 16 hexadecimal digits.
+    const keyOf = (suffix: string): Uint8Array => concatBytes([name, unescaped(`/${suffix}`)]);
+    const path = pathOf("/v1/kv", { start: keyOf("0"), end: keyOf("g"), limit: SCAN_PAGE_KEYS });
+    const queue = (await this.#json<Listing<"items">>(path)).items
+      .filter((item) => equalBytes(bytesIn(item, "key"), keyOf(`${item.lease?.toString(16).padStart(16, "0")}`)))
+      .sort((left, right) => left.create_revision - right.create_revision);
+    const contenderOf = async (item: Item): Promise<Contender> => {
+      const { revision } = item;
+      const lease = item.lease ?? 0;
+      const same = known.find((one) => one.lease === lease && one.revision === revision);
+      if (same !== undefined) return same;
+      const page = await this.history(bytesIn(item, "key")).next();
+      const author = page.done ? undefined : page.value.find((one) => one.revision === revision)?.author;
+      const principal = author?.kind === "principal" ? author.id : undefined;
+      return { lease, value: bytesIn(item, "value"), revision, principal };
+    };
+    return Promise.all(queue.slice(0, CONTENDERS_MAX).map(contenderOf));
   }
 
   async *#pages<Name extends string, Row = Item>(first: string, name: Name): Pages<Row> {

@@ -70,9 +70,18 @@ export interface LeaseRow {
   readonly keyCount: number;
 }
 
+/** The holder of a lock, or a waiter. */
+export interface Contender {
+  readonly lease: number;
+  readonly value: Uint8Array;
+  /** Of its key's last change. */
+  readonly revision: number;
+  /** Undefined in a cluster without principals, and once that change is compacted. */
+  readonly principal: string | undefined;
+}
+
 export interface LockRow {
   readonly name: Uint8Array;
-  readonly value: Uint8Array;
   readonly lease: number;
   readonly fencingToken: number;
   readonly waiting: number;

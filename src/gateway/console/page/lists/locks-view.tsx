@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { escaped, excerpt } from "../../bytes-text.ts";
 import { counted, formatNumber, span } from "../../format.ts";
-import type { LeaseRow, LockRow } from "../../listings.ts";
+import type { Contender, LeaseRow, LockRow } from "../../listings.ts";
 import { ListEnd, usePages } from "../keys/paging.tsx";
 import { useAnswer, usePoll } from "../polling.ts";
 import { linkTo } from "../route.ts";
@@ -14,15 +14,8 @@ const LEASE_ROWS = 50;
 const EXCERPT_BYTES = 80;
 
 const LOCK_COLUMNS: readonly Column<LockRow>[] = [
-  {
-    title: "Name",
-    kind: "wide",
-    cell: ({ name, value }) => (
-      <code>
-        {escaped(name)} <span class="muted">{excerpt(value, EXCERPT_BYTES)}</span>
-      </code>
-    ),
-  },
+  { title: "Name", kind: "wide", cell: ({ name }) => <code>{escaped(name)}</code> },
+  { title: "Who", kind: "wide", cell: (lock) => <Queue key={escaped(lock.name)} lock={lock} /> },
   { title: "Waiting", kind: "figure", cell: ({ waiting }) => formatNumber(waiting) },
   { title: "Token", kind: "figure", cell: ({ fencingToken }) => `${fencingToken}` },
   { title: "Lease", kind: "figure", cell: ({ lease }) => `${lease}` },
@@ -59,6 +52,27 @@ export function LocksView(): VNode {
         <Table label="Leases" columns={LEASE_COLUMNS} paged={leases} empty="There are no leases." />
       </section>
     </>
+  );
+}
+
+function Queue({ lock: { name, fencingToken, waiting } }: { readonly lock: LockRow }): VNode {
+  const { api } = useViewer();
+  const { value: queue, problem } = usePoll<readonly Contender[]>(
+    (known) => api.contenders(name, known),
+    POLL_MS,
+    `${fencingToken} ${waiting}`,
+  );
+  if (queue === undefined) return <ListEnd paged={{ problem }} empty="" />;
+  return (
+    <ul class="attached">
+      {queue.map(({ lease, value, principal }, place) => (
+        <li key={lease}>
+          {principal ?? `lease ${lease}`} <span class="muted">{place === 0 ? "holds" : "waits"}</span>{" "}
+          {excerpt(value, EXCERPT_BYTES)}
+        </li>
+      ))}
+      {waiting >= queue.length && <li class="muted">and {formatNumber(waiting + 1 - queue.length)} more</li>}
+    </ul>
   );
 }
 
