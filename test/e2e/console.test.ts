@@ -251,6 +251,21 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await page.goto(`${url}/#keys?at=${twice}`);
   await see(".value", "first");
 
+  // Without its node, the page claims no health, and leads to the other members.
+  await press("1");
+  await see("h1", "The cluster is healthy");
+  await page.route("**/console/cluster", (route) => route.abort());
+  await see("h1", "health is unknown");
+  await see("[aria-label='Other consoles']", "n2");
+  t.strictSame(
+    await page.evaluate(`[...document.querySelectorAll("[aria-label='Other consoles'] a")].map((a) => a.href)`),
+    cluster
+      .urls()
+      .slice(0, 2)
+      .map((other) => `${other}/#cluster`),
+  );
+  await page.unroute("**/console/cluster");
+
   // The page follows the loss of the leader, of the majority, and of its own node.
   await press("1");
   await see(".plot", /CPU.*used \d/);
@@ -269,6 +284,7 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   t.equal(await page.evaluate("getComputedStyle(document.body).colorScheme"), "dark", "the theme stays");
   await cluster.kill("n3");
   await see("[role=alert]", "No update since");
+  await see("h1", "health is unknown");
 
   t.strictSame(complaints, []);
   await t.rejects(page.evaluate("document.body.innerHTML = 'text'"), /TrustedHTML/);

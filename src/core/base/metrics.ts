@@ -111,6 +111,9 @@ const METRICS = {
   front_up: "flag",
   front_frozen: "flag",
   front_restarts: "count",
+  /** The port of the HTTP interface is in one of these two. */
+  http_port: "code",
+  https_port: "code",
   door_port: "code",
   door_metrics_port: "code",
   etcd_up: "flag",

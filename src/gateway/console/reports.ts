@@ -54,6 +54,8 @@ export interface MemberReport {
   readonly endpoint: string;
   /** As in `kvadm status`. */
   readonly role: string;
+  /** The URL of its console, unless that is down, or listens only on another machine's loopback. */
+  readonly consoleUrl?: string;
   /** Snapshot transfer progress, as a phrase that follows the member's name. */
   readonly copy?: string;
   /** Undefined if it did not answer. */

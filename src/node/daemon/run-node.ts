@@ -79,7 +79,7 @@ import { OwnFiles } from "./own-files.ts";
 import { principalsFile } from "./principals-file.ts";
 import { processReporter } from "./process-report.ts";
 import { ServiceReport } from "./service-report.ts";
-import { etcdPorts, sharedSettings } from "./shared-settings.ts";
+import { listenerPorts, sharedSettings } from "./shared-settings.ts";
 import { openStateThread } from "./state-thread.ts";
 
 /** Local knowledge about the network path to an address. */
@@ -135,7 +135,7 @@ export async function runNode(
   );
   const machine = machineMetrics(network, loop);
   const metrics = () =>
-    new Map([...machine(), ...ofStart(), ...etcdPorts(etcd), ...(gateway?.metrics ?? [])]);
+    new Map([...machine(), ...ofStart(), ...listenerPorts(etcd, http), ...(gateway?.metrics ?? [])]);
   const settings = sharedSettings(config, { keys, http });
   const node = new KvdNode(
     { ...config, ...OF_PROCESS, moved, settings, doorUrl: etcd && etcdUrlOf(etcd, member.address) },

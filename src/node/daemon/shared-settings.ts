@@ -56,7 +56,17 @@ function reachOf(address: Address | undefined): string {
   return REACHES[isLoopback(address) ? "127.0.0.1" : address.host] ?? OWN_ADDRESS;
 }
 
-/** A new member inherits these. They are not shared settings, because members on one machine need different ports. */
-export function etcdPorts(etcd: EtcdSetting | undefined): readonly MetricEntry[] {
-  return knownMetrics({ door_port: etcd?.listen.port, door_metrics_port: etcd?.metricsListen?.port });
+/**
+ * A new member inherits the etcd ports, and the console links to the HTTP port. They are not shared settings, because
+ * members on one machine need different ports.
+ */
+export function listenerPorts(
+  etcd: EtcdSetting | undefined,
+  http: HttpConfig | undefined,
+): readonly MetricEntry[] {
+  return knownMetrics({
+    door_port: etcd?.listen.port,
+    door_metrics_port: etcd?.metricsListen?.port,
+    ...(http?.tls === undefined ? { http_port: http?.listen.port } : { https_port: http.listen.port }),
+  });
 }

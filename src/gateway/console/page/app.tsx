@@ -68,9 +68,10 @@ export function App(): VNode {
       <Header view={view} health={health} />
       <main class={problem === undefined ? "stack" : "stack stale"}>
         <Notice text={problem && `No update since ${answeredAt}: ${problem.detail}`} />
+        {problem && report && <OtherConsoles members={report.members} />}
         {!mayWrite && <ReadOnly key={view} view={view} />}
         <Prefixes route={route} />
-        {other ?? (report && <ClusterView report={report} />)}
+        {other ?? (report && <ClusterView report={report} isStale={problem !== undefined} />)}
       </main>
       <footer class="muted">
         <span class="grow">
@@ -83,6 +84,21 @@ export function App(): VNode {
         ))}
       </footer>
     </>
+  );
+}
+
+function OtherConsoles({ members }: Pick<ClusterReport, "members">): VNode | null {
+  const { node } = useViewer();
+  const others = members.filter(({ name, consoleUrl }) => name !== node && consoleUrl !== undefined);
+  return others.length === 0 ? null : (
+    <nav class="notice advice" aria-label="Other consoles">
+      Open the console of{" "}
+      {others.map(({ name, consoleUrl }) => (
+        <a key={name} class="example" href={`${consoleUrl}${location.hash}`}>
+          {name}
+        </a>
+      ))}
+    </nav>
   );
 }
 

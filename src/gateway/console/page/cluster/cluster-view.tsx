@@ -16,14 +16,29 @@ const HEADLINES = {
   unknown: "The cluster's health is unknown",
 } as const;
 
+interface ClusterProps {
+  readonly report: ClusterReport;
+  /** Whether the node has failed to answer since it made the report. */
+  readonly isStale: boolean;
+}
+
 /** Shows the current cluster status and this node's activity over the last hour. */
-export function ClusterView({ report }: { readonly report: ClusterReport }): VNode {
+export function ClusterView({ report, isStale }: ClusterProps): VNode {
   const { members, findings } = report;
   const advice = findings.filter(({ severity }) => severity === "advice");
   const activity = useMemo(() => <Activity members={members} />, [members.map(({ name }) => name).join()]);
   return (
     <>
-      <Summary report={report} />
+      {isStale ? (
+        <section class="summary">
+          <div>
+            <h1>{HEADLINES.unknown}</h1>
+            <p class="muted">The node that serves this page does not answer. Below is its last report.</p>
+          </div>
+        </section>
+      ) : (
+        <Summary report={report} />
+      )}
       <section class="card cluster">
         <ClusterMap report={report} />
         <Members members={members} />
