@@ -1,4 +1,5 @@
 import t from "tap";
+import { prefixGrant } from "../../src/core/kv/access/grants.ts";
 import type { Role } from "../../src/core/kv/access/principal.ts";
 import { formatToken, newToken, verifierOf } from "../../src/system/io/principal-token.ts";
 import { startCluster } from "../framework/clusters/test-cluster.ts";
@@ -57,6 +58,8 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   for (const report of ["session", "cluster", "history"])
     t.equal((await fetch(`${url}/console/${report}`, { method: "HEAD" })).status, 401, report);
   await page.goto(`${url}/#keys`);
+  await enter(formatToken(newToken("nobody")).slice(0, -5));
+  await see("[role=alert]", "the token is incomplete");
   await enter(formatToken(newToken("nobody")));
   await see("[role=alert]", "the token is not valid");
 
@@ -69,6 +72,12 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await see(".history ins", MARKUP);
   await isTidy("a key");
   t.equal(await page.locator("button", { hasText: /New key|Edit|Delete|Restore/ }).count(), 0);
+  for (const key of ["n", "e", "d"]) {
+    await press(key);
+    await see("[role=alert]", "read-only");
+    await press("Shift");
+    await page.locator("[role=alert]").waitFor({ state: "detached" });
+  }
   await press("5");
   await see(".facts", /Keys1Size/);
   await page.goto(`${url}/#audit`);
@@ -250,6 +259,203 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await see("dialog h2", "Restored");
   await page.goto(`${url}/#keys?at=${twice}`);
   await see(".value", "first");
+
+  const closed = () => page.locator("dialog").waitFor({ state: "detached" });
+  const draft = () => page.locator("textarea").inputValue();
+  const focused = () => page.evaluate("document.activeElement.className");
+
+  // Large integers are not rounded, even where a value is decoded.
+  for (const id of ["9007199254740993", "9007199254740992"])
+    await client.put("exact", `{"apiVersion":"v1","metadata":{"uid":"u"},"id":${id}}`);
+  await page.goto(`${url}/#keys?at=exact`);
+  await see(".history .difference", "id: 9007199254740993 → 9007199254740992");
+
+  // Text stays readable, and is stored as typed. The page asks before it discards a draft.
+  const words = "é 👩\u200d💻 می\u200cخواهم";
+  const typed = `{"name":"${words}","path":"C:\\\\data"}`;
+  await client.put("text/value", `{"name":"${words}"}`);
+  await page.goto(`${url}/#keys?at=text/value`);
+  await see(".value", words);
+  await click("Edit");
+  t.equal(await draft(), `{"name":"${words}"}`);
+  await page.locator("textarea").fill(typed);
+  await page.getByLabel("Expires after").fill("0s");
+  await click("Review");
+  await see("dialog [role=alert]", "cannot expire after 0s");
+  await page.getByLabel("Expires after").fill("");
+  await click("Review");
+  await see("dialog ins", "data");
+  await press("Escape");
+  await page.locator("textarea").waitFor();
+  for (const [leave, type] of [
+    [() => press("Escape"), "confirm"],
+    [() => page.evaluate("void (location.hash = 'cluster')"), "confirm"],
+    [() => page.evaluate("void setTimeout(() => location.reload())"), "beforeunload"],
+  ] as const) {
+    const asked = page.waitForEvent("dialog").then((question) => question.dismiss().then(() => question.type()));
+    await leave();
+    t.equal(await asked, type);
+    await page.locator("textarea").waitFor();
+    t.equal(await draft(), typed);
+  }
+  await click("Review");
+  await click("Replace the value");
+  await closed();
+  t.equal(await stored("text/value"), typed);
+  await click("Edit");
+  await press("Escape");
+  await closed();
+
+  // The focus survives a deletion.
+  await click("Delete");
+  await click("Delete the key");
+  await see(".hint", "This key does not exist");
+  t.equal(await focused(), "grow key");
+
+  // A search finds a backslash and any script, and a new key with a name in use says so.
+  await client.putAll(["text/C:\\data", `text/${words}`].map((key) => [key, ""] as const));
+  await page.goto(`${url}/#keys`);
+  for (const [text, match] of [
+    [":\\d", "data"],
+    ["می\u200cخ", words],
+  ] as const) {
+    await page.getByLabel("Search keys").fill(text);
+    await see("[aria-label=Matches] a", match);
+  }
+  await page.getByLabel("Search keys").fill("");
+  await click("New key");
+  await page.locator("[name=key]").fill("secret");
+  await click("Review");
+  await see("dialog .warning", "already exists");
+  await click("Back");
+  await click("Cancel");
+  await closed();
+
+  // The tree recovers from an outage, and shows a linked key that is beyond its first rows.
+  await page.route("**/v1/kv?*", (route) => route.abort());
+  await click("Reload");
+  await see(".tree [role=alert]", "not responding");
+  await client.putAll(Array.from({ length: 150 }, (_, index) => [`long/${100 + index}`, ""] as const));
+  await page.unroute("**/v1/kv?*");
+  await see(".folder", "long/");
+  await page.setViewportSize({ width: 1280, height: 844 });
+  await page.goto(`${url}/#keys?at=long/249`);
+  await see(".tree [aria-current=true]", "249");
+  await page.setViewportSize({ width: 390, height: 844 });
+
+  // Deleting a folder removes no key that its preview lacked.
+  await client.putAll(["jobs/a", "jobs/b"].map((key) => [key, "old"] as const));
+  await page.goto(`${url}/#keys`);
+  await click("Reload");
+  await click("jobs/");
+  await click("Delete jobs/");
+  await see("dialog .value", "jobs/b");
+  await client.delete("jobs/b");
+  await client.put("jobs/c", "old");
+  await click("Delete 2 keys");
+  await see("dialog [role=alert]", "Nothing was written");
+  t.equal(await stored("jobs/c"), "old");
+  await click("Back");
+  await closed();
+  await click("Delete jobs/");
+  await see("dialog .value", "jobs/c");
+  await click("Delete 2 keys");
+  await closed();
+  t.equal(await focused(), "tree");
+
+  // From the audit trail, only the deleted keys return. Any other plan begins with what it destroys.
+  await client.putAll(["jobs/c", "jobs/d"].map((key) => [key, "new"] as const));
+  await page.goto(`${url}/#audit`);
+  await page.getByRole("link", { name: "See or restore them" }).first().press("Enter");
+  await click("Restore…");
+  await see("dialog .primary", "Restore 1 key");
+  await page.getByLabel("Keep the keys that were created since").uncheck();
+  await see("dialog .steps", /^overwritejobs\/c\s*deletejobs\/d\s*put backjobs\/a/);
+  await page.getByLabel("Restore only the keys that were deleted").check();
+
+  // A restore whose answer is lost reports its result when it is repeated.
+  await see("dialog .primary", "Restore 1 key");
+  await page.route("**/v1/restore?*", (route) => route.fetch().then(() => route.abort()), { times: 1 });
+  await click("Restore 1 key");
+  await see("dialog [role=alert]", "did not finish");
+  await click("Restore 1 key");
+  await see("dialog .facts", /Put back1/);
+  await see("dialog button", "Undo this restore…");
+  t.strictSame(await Promise.all(["jobs/a", "jobs/c", "jobs/d"].map(stored)), ["old", "new", "new"]);
+  await press("Escape");
+  await closed();
+
+  // An example keeps the typed prefix, and a restore of all keys needs a confirmation.
+  await page.goto(`${url}/#past`);
+  await see(".example", "1m ago");
+  await page.getByLabel("Prefix").fill("jobs/");
+  await page.getByRole("link", { name: "1m ago" }).press("Enter");
+  await page.waitForURL(`${url}/#past?at=jobs/&from=1m`);
+  const { revision: added } = await client.put("jobs/e", "new");
+  await page.goto(`${url}/#past?from=${added - 1}`);
+  await see("h1", "All keys");
+  await click("Restore…");
+  await see("dialog .primary[aria-disabled=true]", "Restore 1 key");
+  await click("Restore 1 key");
+  await page.getByLabel("I entered no prefix").check();
+  t.equal(await stored("jobs/e"), "new");
+  await click("Restore 1 key");
+  await see("dialog h2", "Restored");
+  t.equal(await stored("jobs/e"), undefined);
+  await press("Escape");
+  await closed();
+
+  // A lock names its holder and its waiter.
+  const held = await client.lock("nightly", { value: "db1" });
+  const waiting = client.lock("nightly", { value: "db2" });
+  await page.goto(`${url}/#locks`);
+  await see("[aria-label=Locks] tr", /admin holds db1\s*admin waits db2/);
+  await held.release();
+  await (await waiting).release();
+
+  // A token with several prefixes has all of them, and a write to a read-only one is plainly refused.
+  await client.putAll(["cart/item", "conf/item", "stock/item"].map((key) => [key, "1"] as const));
+  const shop = newToken("shop");
+  const bytes = (text: string) => new TextEncoder().encode(text);
+  await client.changeAccess({
+    kind: "add-principal",
+    id: "shop",
+    verifier: verifierOf(shop),
+    passwordHash: "",
+    role: "read-write",
+    prefix: bytes("cart/"),
+    grants: [prefixGrant("read", bytes("conf/")), prefixGrant("read-write", bytes("stock/"))],
+  });
+  await client.principals({ endpoint: cluster.addresses()[2]! });
+  await page.goto(`${url}/#keys`);
+  await click("Sign out");
+  await enter(formatToken(shop));
+  await see(".entry", "stock/");
+  t.strictSame(await page.locator(".entry").allInnerTexts(), ["cart/", "conf/", "stock/"]);
+  await page.getByLabel("Search keys").fill("item");
+  await see("[aria-label=Matches]", "cart/itemconf/itemstock/item");
+  await page.goto(`${url}/#keys?at=conf/item`);
+  await click("Edit");
+  await click("Review");
+  await click("Replace the value");
+  await see("dialog [role=alert]", "Nothing was written");
+  await click("Back");
+  await click("Cancel");
+  await page.goto(`${url}/#space`);
+  await page.getByRole("link", { name: "stock/" }).press("Enter");
+  await see("h1", "stock/");
+
+  // Every HTTP client learns that, unless an earlier attempt may still have been permitted.
+  const refusalOf = async (key: string) => {
+    const headers = { Authorization: `Bearer ${formatToken(shop)}`, "Idempotency-Key": key };
+    return (await fetch(`${url}/v1/kv/${key}`, { method: "PUT", headers, body: "2" })).json();
+  };
+  t.match(await refusalOf("conf/item"), { status: 403, outcome: "not_applied" });
+  const narrowed = { role: "read-write", prefix: bytes("cart/"), grants: [] } as const;
+  await client.changeAccess({ kind: "set-rights", id: "shop", ...narrowed });
+  await page.goto(`${url}/#keys?at=stock/item`);
+  await see("[role=alert]", "may access only");
+  t.match(await refusalOf("stock/item"), { status: 403, outcome: "unknown" });
 
   // Without its node, the page claims no health, and leads to the other members.
   await press("1");
