@@ -1,3 +1,4 @@
+import { exactInteger } from "../../../tools/kube/objects/json-text.ts";
 import { fullLabelOf } from "../../../tools/kube/objects/names.ts";
 import { fieldLine, pathText, visible } from "../../../tools/kube/objects/object-text.ts";
 import type { ObjectChange, Telling } from "../../../tools/kube/past/changes.ts";
@@ -31,7 +32,14 @@ export function changeJson({ name, what, manager, fields, flaw }: ObjectChange):
     change: what,
     ...nameFields(name),
     manager: manager ?? null,
-    fields: fields.map((field) => ({ ...field, path: pathText(field.path) })),
+    fields: fields.map((field) => withDigits({ ...field, path: pathText(field.path) })),
     ...(flaw && { unreadable: flaw }),
   };
+}
+
+/** An integer that a number would round becomes a string of its digits, as in an object decoded from protobuf. */
+function withDigits(field: Json): unknown {
+  return JSON.parse(JSON.stringify(field), (_, value: unknown) =>
+    typeof value === "string" ? `${exactInteger(value) ?? value}` : value,
+  );
 }
