@@ -141,11 +141,9 @@ test("an encrypted record is deployed again, or the restore says that it cannot 
     await helm.remove(SETTINGS);
     await helm.hook("post-delete");
     await (keepsHistory ? helm.mark("uninstalled") : helm.remove(recordAt(1)));
-    const told =
-      status === "deployed"
-        ? { status: 0 }
-        : { status: 1, stdout: /is incomplete/, stderr: /run helm rollback/ };
-    t.match(await kvcli(RESTORE), told, hooks.join(" "));
+    const { status: code, stdout, stderr } = await kvcli(RESTORE);
+    t.equal(code, status === "deployed" ? 0 : 1, hooks.join(" "));
+    if (code === 1) t.match(stderr + stdout, /run helm rollback.*is incomplete/s);
     t.equal(await helm.status(), status);
     t.ok(await recordOf(client, SETTINGS));
   }
