@@ -292,7 +292,9 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
     [() => page.evaluate("void (location.hash = 'cluster')"), "confirm"],
     [() => page.evaluate("void setTimeout(() => location.reload())"), "beforeunload"],
   ] as const) {
-    const asked = page.waitForEvent("dialog").then((question) => question.dismiss().then(() => question.type()));
+    const asked = page
+      .waitForEvent("dialog")
+      .then((question) => question.dismiss().then(() => question.type()));
     await leave();
     t.equal(await asked, type);
     await page.locator("textarea").waitFor();
@@ -464,7 +466,9 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await see("h1", "health is unknown");
   await see("[aria-label='Other consoles']", "n2");
   t.strictSame(
-    await page.evaluate(`[...document.querySelectorAll("[aria-label='Other consoles'] a")].map((a) => a.href)`),
+    await page.evaluate(
+      `[...document.querySelectorAll("[aria-label='Other consoles'] a")].map((a) => a.href)`,
+    ),
     cluster
       .urls()
       .slice(0, 2)

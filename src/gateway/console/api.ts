@@ -415,7 +415,9 @@ export class Api {
     const keyOf = (suffix: string): Uint8Array => concatBytes([name, unescaped(`/${suffix}`)]);
     const path = pathOf("/v1/kv", { start: keyOf("0"), end: keyOf("g"), limit: SCAN_PAGE_KEYS });
     const queue = (await this.#json<Listing<"items">>(path)).items
-      .filter((item) => equalBytes(bytesIn(item, "key"), keyOf(`${item.lease?.toString(16).padStart(16, "0")}`)))
+      .filter((item) =>
+        equalBytes(bytesIn(item, "key"), keyOf(`${item.lease?.toString(16).padStart(16, "0")}`)),
+      )
       .sort((left, right) => left.create_revision - right.create_revision);
     const contenderOf = async (item: Item): Promise<Contender> => {
       const { revision } = item;

@@ -2,7 +2,10 @@ import { compareBytes, EMPTY_BYTES, equalBytes, fromHex, prefixEnd } from "../..
 import type { SessionReport } from "./reports.ts";
 
 /** `end` is exclusive, and undefined if the range has none. */
-export type KeyRange = { readonly start: Uint8Array; readonly end: Uint8Array | undefined };
+export interface KeyRange {
+  readonly start: Uint8Array;
+  readonly end: Uint8Array | undefined;
+}
 
 export const ALL_KEYS: readonly KeyRange[] = [{ start: EMPTY_BYTES, end: undefined }];
 

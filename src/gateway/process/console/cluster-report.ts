@@ -1,6 +1,6 @@
 import { metricOf } from "../../../core/base/metrics.ts";
 import type { Address } from "../../../core/base/seams.ts";
-import { formatEndpoint, isLoopback, parseEndpoint } from "../../../core/base/text/endpoint-text.ts";
+import { formatEndpoint, isLoopback } from "../../../core/base/text/endpoint-text.ts";
 import type { ShardMap } from "../../../core/kv/shards/map.ts";
 import { diskUseOf } from "../../../core/wire/disk-metrics.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
@@ -88,22 +88,21 @@ function groupReport(map: ShardMap, group: PolledGroup): GroupReport {
 }
 
 /** A listener on loopback is of use only if the whole cluster is on one machine. */
-function consoleUrlOf({ listeners, measures }: NodeStatus, endpoint: string): string | undefined {
+function consoleUrlOf({ listeners, measures }: NodeStatus, address: Address): string | undefined {
   const listener = listeners?.find(({ api, state }) => api === "http" && state === "serving");
-  const address = parseEndpoint(endpoint);
   const tlsPort = metricOf(measures, "https_port");
   const port = tlsPort ?? metricOf(measures, "http_port");
-  if (listener === undefined || address === undefined || port === undefined) return undefined;
+  if (listener === undefined || port === undefined) return undefined;
   if (listener.scope !== "network" && !isLoopback(address)) return undefined;
   return `${tlsPort === undefined ? "http" : "https"}://${formatEndpoint({ ...address, port })}/`;
 }
 
 function memberReport(
-  { name, endpoint, status, copy }: PolledMember,
+  { name, endpoint, address, status, copy }: PolledMember,
   { role, lag, rates }: NodeActivity,
 ): MemberReport {
   const disk = status && diskUseOf(status);
-  const consoleUrl = status && consoleUrlOf(status, endpoint);
+  const consoleUrl = status && consoleUrlOf(status, address);
   return {
     name,
     endpoint,

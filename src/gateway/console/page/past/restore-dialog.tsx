@@ -58,10 +58,7 @@ export function RestoreDialog({ prefix, from, scope, isNamed, pointInTime, onClo
         if (attempt.kind !== "done" || !attempt.result.written) return null;
         const { seen, written } = attempt.result;
         return (
-          <button
-            type="button"
-            onClick={() => setWish({ prefix, from: seen, scope: "all", only: written })}
-          >
+          <button type="button" onClick={() => setWish({ prefix, from: seen, scope: "all", only: written })}>
             Undo this restore…
           </button>
         );
