@@ -169,7 +169,7 @@ function guarded(test: Test) {
 }
 
 const ROUTES = allRoutes({ version: "", node: "", address: { host: "127.0.0.1", port: 1 } });
-const GUARDED = ROUTES.filter(({ access }) => access !== "none");
+const GUARDED = ROUTES.filter(({ access }) => access !== "none" && access !== "optional");
 
 t.test("there is a request for each route that takes a principal, and for no other", async (t) => {
   const wanted = GUARDED.flatMap((route) => methodsOf(route).map((method) => `${method} ${route.path}`));
