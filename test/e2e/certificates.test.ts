@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { text as textOf } from "node:stream/consumers";
 import { connect } from "node:tls";
 import t from "tap";
+import { earlierPlanIn } from "../../src/cli/shared/settings/new-node.ts";
 import { Client } from "../../src/client/client.ts";
 import { failure, KvdError } from "../../src/core/base/errors.ts";
 import { parseNodeFile } from "../../src/node/settings/node-file.ts";
@@ -133,6 +134,10 @@ t.test("a renewal keeps the lifetime", async (t) => {
     t.not(file("n1/tls.pem"), before);
     t.equal(daysLeft("n1/tls.pem"), 30, line);
   }
+  await kvadm("member add brief 127.0.0.1:1 --learner --out @/brief.node");
+  const [inherited] = certificatesIn(earlierPlanIn(join(dir, "brief.node"))?.tls ?? "");
+  t.ok(inherited && expiryMsOf(inherited) < Date.now() + 31 * 86_400_000, "a new member gets it too");
+  await kvadm("member remove brief");
   await kvadm("key create --id brief");
   await kvadm("cert issue brief --valid 7d --out @/brief.pem");
   for (const line of ["cert issue brief --force --out @/brief.pem", "key rotate brief --cert @/brief.pem"]) {

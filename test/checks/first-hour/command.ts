@@ -9,6 +9,7 @@ const USAGE = `npm run check -- first-hour [--debian 12|13] [--docs-only] [--by-
 As root: boots three stock Debian machines without Node, and types the commands of the README and
 the tutorial there, printing their output. --docs-only stops at that point. Otherwise it then
 reboots them, replaces a member, restores the cluster from its backup, installs the tarball, and purges.
+Finally it encrypts and restores a single node that was open.
 After each step apt must be sound, doctor must find no fault but slowness, and every node's backup must
 get the latest write. Each Debian takes about fifteen minutes; by default both run.
 

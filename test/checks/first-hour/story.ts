@@ -19,6 +19,7 @@ export async function tellStory(site: Site): Promise<void> {
     assert.equal(await site.run("n1", BACKUP_KEYS), "3\n", "only members have keys for backups");
   }
   await purge(site);
+  await runSingleNode(site);
 }
 
 /** Types each line that has a prompt, and returns the documented output that is missing. Lines with numbers vary, and are skipped. */
@@ -142,4 +143,32 @@ async function purge(site: Site): Promise<void> {
   const remains =
     "apt-get -qq check; dpkg --audit; find /usr -name 'kvd*' -o -name 'kvcli*'; ! pgrep -a -u kvd";
   for (const name of NAMES) assert.equal(await site.run(name, remains), "");
+}
+
+/** n2 starts over as an unencrypted node, as earlier releases created it. */
+export async function runSingleNode(site: Site): Promise<void> {
+  console.log("== an open node gets keys, and is restored");
+  const run = (script: string) => site.run("n2", script);
+  const security = (mode: string) => `sed -i 's/^security:.*/security: ${mode}/' /etc/kvd/kvd.yaml`;
+  const asNobody = "runuser -u nobody -- kvcli get -o raw greeting";
+  const expectClosed = async (): Promise<void> => {
+    await site.expectSound(["n2"]);
+    await assert.rejects(run(asNobody), /kvadm key create/);
+    assert.equal(await run("kvcli get -o raw greeting"), "hello");
+  };
+  await run(`rm -rf /var/backups/kvd; ${INSTALL}; ${security("plain")}; systemctl start kvd`);
+  await run(`kvcli set greeting hello; ${security("auto")}; systemctl restart kvd`);
+  assert.equal(await run(asNobody), "hello");
+  await assert.rejects(run("kvadm doctor"), /warning +cluster: .*open to every account/);
+  await run("kvadm cluster secure --address 10.0.0.2");
+  await assert.rejects(run("kvadm member add n3 10.0.0.3"), /first run systemctl restart kvd/);
+  await run("systemctl restart kvd");
+  await expectClosed();
+
+  await run(`kvadm snapshot save single.snap; systemctl stop kvd-backup.timer kvd-backup kvd
+rm -r /var/lib/kvd/main/* /etc/kvd/admin
+kvadm snapshot restore single.snap --single --data-dir /var/lib/kvd/main; systemctl start kvd kvd-backup.timer`);
+  await expectClosed();
+  await run("kvadm cluster secure --address 10.0.0.2; systemctl restart kvd");
+  await expectClosed();
 }

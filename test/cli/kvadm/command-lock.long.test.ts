@@ -92,7 +92,7 @@ testOverlap(t, cluster, isConnected, [
 
 testOverlap(t, plain, async () => (await plain.kvadmLine("is-ready")).status === 0, [
   {
-    line: "cluster secure --out @/prod --if-missing",
+    line: "cluster secure --out @/prod --if-missing --yes",
     after: async () => rmSync(join(plain.dir, "prod"), { recursive: true }),
     async isDone() {
       const tag = keyTagOf(verifierOf(readKeyFile(join(plain.dir, "prod/admin.key"))));

@@ -1,6 +1,6 @@
 import t from "tap";
 import { roleNameProblem } from "../../../../src/core/kv/access/access-change.ts";
-import { sharedEtcdApi } from "../../../framework/etcd/shared-etcd-api.ts";
+import { ownEtcdApi, sharedEtcdApi } from "../../../framework/etcd/shared-etcd-api.ts";
 
 t.test("the role root leaves its users when it is deleted, but not when the delete fails", async (t) => {
   const { etcd } = await sharedEtcdApi(t);
@@ -33,4 +33,9 @@ t.test("auth enable fails in an unencrypted cluster, whose other ports would sta
     code: "FailedPrecondition",
     message: /would not protect the data.*kvadm cluster secure/,
   });
+});
+
+t.test("auth enable fails on an encrypted node that serves HTTP without authentication", async (t) => {
+  const { etcd } = await ownEtcdApi(t, { isEncrypted: true, startArguments: ["--http-auth", "off"] });
+  await t.rejects(etcd.call("Auth.AuthEnable", {}), { message: /because this node has http.auth: off/ });
 });
