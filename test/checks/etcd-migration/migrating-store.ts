@@ -43,7 +43,7 @@ export class MigratingStore {
 
   static async up(dir: string, security?: Security): Promise<MigratingStore> {
     await DevCluster.create({ dir, names: ["n1"], isEncrypted: security !== undefined });
-    const kvd = DevCluster.open({ dir, startArguments: security?.kvdFlags ?? [] });
+    const kvd = DevCluster.open({ dir, startArguments: security?.kvdFlags ?? ["--etcd-partial-auth", "on"] });
     await kvd.enableEtcdApi();
     const flags = [`--quota-backend-bytes=${2 ** 33}`, "--heartbeat-interval=20", "--election-timeout=200"];
     flags.push(...(security?.etcdFlags ?? []));

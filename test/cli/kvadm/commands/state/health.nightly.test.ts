@@ -101,6 +101,7 @@ t.test("a member that is down is named, and the others stay ready", async (t) =>
   t.match(ofTheCluster, [
     { subject: "n2", severity: "warning" },
     { subject: "cluster", severity: "advice", evidence: /has never backed up this cluster/ },
+    { severity: "advice", subject: "cluster", evidence: /open to every account/ },
   ]);
   t.match(await kvadm("health"), { status: 7, stdout: /^cluster +ok +serving, but degraded$/m });
   t.match(await kvadm("is-healthy"), { status: 7, stdout: "no\n" });
