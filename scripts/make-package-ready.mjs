@@ -50,4 +50,6 @@ run(process.execPath, "scripts/bundle-programs.mjs", "--package");
 addOtherPlatforms();
 // The build's own warning has scrolled away by now, and npm prints none when it installs the archive.
 if (!existsSync("build/programs/engine"))
-  console.error("warning: this archive has an unpatched storage engine; install g++, and run npm pack again");
+  console.error(
+    "warning: this archive has no storage engine to run a node; install g++, and run npm pack again",
+  );

@@ -10,7 +10,7 @@ import { SYSTEM_DISK } from "../../src/node/storage/lmdb/system-disk.ts";
 import { JournalFile } from "../../src/node/storage/log/journal-file.ts";
 import { commitSectors, FIRST_POSITION } from "../../src/node/storage/log/journal-layout.ts";
 import { SIZES } from "../../src/node/storage/sizes.ts";
-import { lmdb } from "../../src/system/io/lmdb-engine.ts";
+import { requireEngine } from "../../src/system/io/lmdb-engine.ts";
 import { SystemClock } from "../../src/system/io/system-clock.ts";
 import { SystemCrypto } from "../../src/system/io/system-crypto.ts";
 import { scratchDirectory } from "../../test/framework/processes/processes.ts";
@@ -153,7 +153,7 @@ async function journalCommit(directory: string, clock: Clock, copies: number): P
 async function lmdbCommit(directory: string, clock: Clock, records: number): Promise<StepTimes> {
   const path = join(directory, "floor-lmdb");
   // Without overlapping syncs a put's promise means that its transaction is on the disk.
-  const root = lmdb.open({ path, overlappingSync: false, maxDbs: 1 });
+  const root = requireEngine().open({ path, overlappingSync: false, maxDbs: 1 });
   const table = root.openDB<Uint8Array, Buffer>("records", { encoding: "binary", keyEncoding: "binary" });
   let next = 0;
   const putNext = (): Promise<boolean> => {

@@ -1,5 +1,5 @@
 // Builds the patched storage engine into build/programs/engine, unless it is there already. Without a working compiler
-// it only warns, because kvd can run on lmdb's published binary. With `--required` it fails instead.
+// it only warns, because the client and most tools need no engine. With `--required` it fails instead.
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -43,8 +43,7 @@ try {
   const reason = isMissing ? `the compiler ${error.path} is not installed` : error.stderr || error.message;
   const isRequired = process.argv.includes("--required");
   console.error(`The patched storage engine cannot be built: ${reason.trim()}`);
-  if (!isRequired)
-    console.error("kvd will run on lmdb's published binary, which can fail after a large delete.");
+  if (!isRequired) console.error("The client and the tools are built, but no node will start.");
   console.error("Install a C++ compiler (on Debian: apt install g++), and run npm run build.");
   process.exitCode = isRequired ? 1 : 0;
 }

@@ -1,11 +1,10 @@
-import { readFileSync } from "node:fs";
+import { spawnSync } from "node:child_process";
+import { cpSync, existsSync, readFileSync, rmSync, symlinkSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { present } from "../../src/core/base/assert.ts";
-import { whyUnpatched } from "../../src/system/io/lmdb-engine.ts";
-import { PUBLISHED_ENGINE } from "../checks/engine/stress.ts";
 import { startCluster } from "../framework/clusters/test-cluster.ts";
-import { runProgram } from "../framework/processes/programs.ts";
+import { REPOSITORY } from "../framework/repository.ts";
 import { tempDirectory } from "../framework/scope.ts";
 import { rewriteFreeList, WRONG_LISTS } from "../framework/storage/free-list-damage.ts";
 import { until } from "../framework/until.ts";
@@ -15,25 +14,13 @@ t.test("a real node and its engine", { timeout: 300_000 }, async (t) => {
   const client = await cluster.client();
   const { dir, log } = present(cluster.list()[0], "there is a node");
   const { kvadm } = cluster;
-  const engine = async () => JSON.parse((await kvadm("status", "-o", "json")).stdout).nodes[0].engine;
   const value = Buffer.alloc(1_200_000, "v");
   await client.put("large", value, { timeoutMs: 60_000 });
 
-  await t.test("it reports its engine, and warns if that is unpatched", async (t) => {
-    t.equal(await engine(), whyUnpatched === undefined ? "mended" : "unmended");
-    process.env["LMDB_PREBUILD"] = PUBLISHED_ENGINE;
+  await t.test("a variable cannot select the published binary", async (t) => {
+    process.env["LMDB_PREBUILD"] = join(REPOSITORY, "node_modules/lmdb");
     await cluster.restart("n1").finally(() => delete process.env["LMDB_PREBUILD"]);
-    t.equal(await engine(), "unmended");
-    t.match(readFileSync(log, "utf8"), /engine_unmended .*LMDB_PREBUILD.*compiler/);
-    t.match(await kvadm("doctor"), { status: 7, stdout: /warning +n1: its storage engine .*compiler/s });
-    t.match(await kvadm("status"), {
-      status: 0,
-      stdout: /warning: n1: its storage engine is unpatched.*\nhealthy: /,
-    });
-    const init = (environment: Record<string, string>) =>
-      runProgram("kvd", ["init", "--single", "--data-dir", join(tempDirectory(t), "data")], { environment });
-    t.match(await init({ LMDB_PREBUILD: PUBLISHED_ENGINE }), { status: 0, stderr: /engine is unpatched/ });
-    t.equal((await init({})).stderr.includes("unpatched"), whyUnpatched !== undefined);
+    t.equal(JSON.parse((await kvadm("status", "-o", "json")).stdout).nodes[0].engine, "mended");
   });
 
   await t.test("check and inspect detect a corrupt free list, and the next start repairs it", async (t) => {
@@ -59,5 +46,25 @@ t.test("a real node and its engine", { timeout: 300_000 }, async (t) => {
     t.ok(value.equals((await client.get("large", { timeoutMs: 60_000 })).record?.value ?? Buffer.of()));
     await cluster.down();
     t.match(await kvadm("inspect", dir), { status: 0, stdout: /\d+ pages are in use/ });
+  });
+
+  await t.test("without the patched engine, no data directory is created or opened", async (t) => {
+    const root = tempDirectory(t);
+    for (const path of ["bin", "package.json", "build/programs"])
+      cpSync(join(REPOSITORY, path), join(root, path), { recursive: true });
+    symlinkSync(join(REPOSITORY, "node_modules"), join(root, "node_modules"));
+    const run = (program: string, ...words: string[]) =>
+      spawnSync(join(root, "bin", program), words, { encoding: "utf8", timeout: 60_000 });
+    const [engine, fresh] = [join(root, "build/programs/engine"), join(root, "fresh")];
+    const init = () => run("kvd", "init", "--single", "--data-dir", fresh);
+    truncateSync(join(engine, `prebuilds/${process.platform}-${process.arch}/node.napi.node`), 100_000);
+    t.match(init(), { status: 8, stderr: /node\.napi\.node is damaged/ });
+    rmSync(engine, { recursive: true });
+    const refusal = { status: 8, stderr: /storage engine is unavailable.*apt install g\+\+/ };
+    t.match(init(), refusal);
+    t.notOk(existsSync(fresh));
+    t.match(run("kvd", "start", "--data-dir", dir), refusal);
+    t.match(run("kvadm", "inspect", dir), refusal);
+    t.match(run("kvadm", "cluster", "new", "n1=127.0.0.1:7400", "--out", join(root, "files")), { status: 0 });
   });
 });

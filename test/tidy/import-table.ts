@@ -63,7 +63,6 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     exceptions: {
       "src/node/storage/directory/": { parts: [], outside: ["node:fs", "node:fs/promises", "node:net"] },
       "src/node/storage/lmdb/lmdb-environment.ts": { parts: [], outside: ["lmdb"] },
-      "src/node/storage/lmdb/unpatched-engine.ts": { parts: [], outside: ["lmdb"] },
       "src/node/storage/lmdb/": { parts: [], outside: ["node:fs"] },
     },
   },
@@ -90,7 +89,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "src/system/io/idle-memory.ts": { parts: [], outside: ["node:inspector"] },
       "src/system/io/lmdb-engine.ts": {
         parts: [],
-        outside: ["lmdb", "node:crypto", "node:fs", "node:path", "node:url", "node:worker_threads"],
+        outside: ["lmdb", "node:crypto", "node:fs", "node:path", "node:url"],
       },
       "src/system/io/kernel/": { parts: [], outside: ["koffi", "node:fs", "node:os", "node:util"] },
       "src/system/io/disk-space.ts": { parts: [], outside: ["node:fs", "node:child_process"] },

@@ -204,11 +204,6 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} restarted {{ $value }} times in 30 minutes"
-      - alert: KvdEngineUnpatched
-        expr: kvd_engine_patched == 0
-        labels: { severity: warning }
-        annotations:
-          summary: "{{ $labels.instance }} runs on the unpatched storage engine"
       - alert: KvdCertificateExpires
         expr: >-
           kvd_certificate_expiry_seconds{of=~"node|client"} - time() < 30 * 86400

@@ -4,7 +4,6 @@ import { ProgramError, usageError } from "../../core/base/program-error.ts";
 import { isLoopback } from "../../core/base/text/endpoint-text.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { memberOf } from "../../core/paxos/membership/membership-step.ts";
-import { UNPATCHED_ENGINE } from "../../core/wire/engine-status.ts";
 import type { NodeKeys } from "../../node/runtime/access/node-keys.ts";
 import { hasPairOf } from "../../node/settings/directory-security.ts";
 import { inheritedFiles } from "../../node/settings/inherited.ts";
@@ -21,7 +20,6 @@ import {
 } from "../../node/storage/directory/text-files.ts";
 import { CERTIFICATE_FILE, SECRETS_FILE } from "../../node/storage/format/schema.ts";
 import { withRealPaths } from "../../system/files/owner.ts";
-import { whyUnpatched } from "../../system/io/lmdb-engine.ts";
 import type { Command, Run } from "../shared/program/command.ts";
 import { printResult } from "../shared/program/output.ts";
 import type { Result } from "../shared/program/result.ts";
@@ -78,13 +76,6 @@ async function init(run: Run): Promise<Result> {
   const { args } = run;
   const [file, ...more] = ["file", "join", "node-file"].flatMap((name) => args.optionalText(name) ?? []);
   if (more.length > 0) throw usageError(`specify only one file: '${file}' or '${more[0]}'`);
-  // npm hides the build's warning, so this is the first step of an installation that can show it.
-  if (whyUnpatched !== undefined) {
-    const { consequence, remedy } = UNPATCHED_ENGINE;
-    run.terminal.err(
-      `kvd: warning: the storage engine is unpatched (${whyUnpatched}): ${consequence}; ${remedy}\n`,
-    );
-  }
   if (args.flag("add-keys")) return addKeys(run, file);
   const node = file === undefined ? await newNodeOf(run, retirementCheck(run)) : await plannedNew(run, file);
   return inNodeDirectory(node.directory, (directory) => ensure(run, { ...node, directory }));

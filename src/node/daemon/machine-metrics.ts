@@ -1,7 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { availableParallelism, freemem, loadavg, totalmem } from "node:os";
 import type { Metrics } from "../../core/base/metrics.ts";
-import { whyUnpatched } from "../../system/io/lmdb-engine.ts";
 import type { LoopDelays } from "../../system/io/loop-delays.ts";
 import type { UdpNetwork } from "../../system/io/udp-network.ts";
 import { RECEIVE_BUFFER_BYTES, SEND_BUFFER_BYTES } from "../../system/io/udp-network.ts";
@@ -26,7 +25,7 @@ export function machineMetrics(network: UdpNetwork, loop: LoopDelays): () => Met
       ["process_rss_bytes", rss],
       ["process_heap_bytes", heapUsed],
       ["loop_delay_ms", loop.longestMs],
-      ["engine_mended", Number(whyUnpatched === undefined)],
+      ["engine_mended", 1],
       ["admin_directory", Number(existsSync(ADMIN_DIRECTORY))],
       ["host_load", loadavg()[0] ?? 0],
       ["host_processors", availableParallelism()],

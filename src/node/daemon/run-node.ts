@@ -8,11 +8,10 @@ import { VERSION } from "../../core/base/version.ts";
 import type { Member } from "../../core/paxos/membership/membership.ts";
 import { memberOf } from "../../core/paxos/membership/membership-step.ts";
 import { Endpoint } from "../../core/transport/endpoint.ts";
-import { UNPATCHED_ENGINE } from "../../core/wire/engine-status.ts";
 import { watchDiskReads } from "../../system/io/disk-reads.ts";
 import { diskGauge, diskIdMetrics } from "../../system/io/disk-space.ts";
 import { openSdNotify } from "../../system/io/kernel/sd-notify.ts";
-import { whyUnpatched } from "../../system/io/lmdb-engine.ts";
+import { requireEngine } from "../../system/io/lmdb-engine.ts";
 import { LoopDelays } from "../../system/io/loop-delays.ts";
 import { heapBytesMax } from "../../system/io/memory-usage.ts";
 import { formatToken, newToken, verifierOf } from "../../system/io/principal-token.ts";
@@ -102,6 +101,7 @@ export async function runNode(
   exit: Exit,
   ofStart: () => Iterable<MetricEntry>,
 ): Promise<never> {
+  requireEngine();
   const clock = new SystemClock();
   const timers = new SystemTimers();
   const loop = new LoopDelays(timers, clock);
@@ -116,7 +116,6 @@ export async function runNode(
   const keys = keysOf(config);
   const { http, etcd } = listenersOf(config, keys !== undefined);
   const certificates = new NodeCertificates(config, log);
-  warnOfEngine(log);
   holdYoungGeneration();
   const ownFiles = new OwnFiles(config.data_dir, keys);
   const storage = await openDirectory(config, { timers, crypto, fatal, ownFiles }, diagnostics, exit);
@@ -284,11 +283,6 @@ function storageNotices(log: Log): Pick<StorageDeps, "onStateLost" | "onRepair" 
     onFormatRaised: (from, to) =>
       log("info", "format_raised", { from, to, oldest_release: oldestReaderOf(to) }),
   };
-}
-
-function warnOfEngine(log: Log): void {
-  if (whyUnpatched !== undefined)
-    log("warning", "engine_unmended", { reason: whyUnpatched, ...UNPATCHED_ENGINE });
 }
 
 function warnOfDamage(log: Log, storage: Storage): void {

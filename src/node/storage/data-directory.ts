@@ -3,6 +3,7 @@ import { assert } from "../../core/base/assert.ts";
 import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { Crypto, Fatal } from "../../core/base/seams.ts";
+import { requireEngine } from "../../system/io/lmdb-engine.ts";
 import type { GroupDeps, StorageDeps } from "./deps.ts";
 import {
   DataDirectoryError,
@@ -105,6 +106,7 @@ export async function initDataDirectory(
 ): Promise<void> {
   assert(identity.clusterId.length === CLUSTER_ID_BYTES, "a cluster id has 32 bytes");
   assert(identity.incarnation.length === INCARNATION_BYTES, "an incarnation has 16 bytes");
+  if (disk === SYSTEM_DISK) requireEngine();
   const path = resolve(directory);
   const firstMade = makeDirectory(path, disk);
   refuseFilled(path, disk);

@@ -1,8 +1,8 @@
 import { toHex } from "../../core/base/bytes.ts";
+import { metricOf } from "../../core/base/metrics.ts";
 import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
 import { clusterAlarmsOf } from "../../core/wire/alarm.ts";
 import { diskUseOf } from "../../core/wire/disk-metrics.ts";
-import { engineOf } from "../../core/wire/engine-status.ts";
 import type { NodeMeasures, PathStatus } from "../../core/wire/status-messages.ts";
 import { copyLeftMs } from "./copy-text.ts";
 import type { PolledMember } from "./poll.ts";
@@ -63,7 +63,7 @@ export function jsonMember({
     start_count: node.startCount,
     damaged: node.damaged,
     version: node.version,
-    engine: engineOf(node),
+    engine: metricOf(node.measures, "engine_mended") === 1 ? "mended" : "unmended",
     ...(node.doorUrl !== undefined && { etcd_url: node.doorUrl }),
     alarms: node.alarms,
     cluster_alarms: clusterAlarmsOf(node),

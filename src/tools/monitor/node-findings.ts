@@ -1,13 +1,11 @@
 import { allMetrics, firstClientExpiry, hasMetric, metricOf } from "../../core/base/metrics.ts";
 import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
 import { defragmentationOf, diskUseOf } from "../../core/wire/disk-metrics.ts";
-import { UNPATCHED_ENGINE } from "../../core/wire/engine-status.ts";
 import type { NodeMeasures } from "../../core/wire/status-messages.ts";
 import { certificateFindings } from "./certificate-findings.ts";
 import type { Degradation } from "./degraded-members.ts";
 import type { Answered, Finding } from "./findings.ts";
 import { gatewayStateOf } from "./gateway-state.ts";
-import { compareNames } from "./poll.ts";
 import { formatBytes } from "./status-table.ts";
 
 /** The commit latency threshold for a warning. The threshold for advice is a third of this. */
@@ -31,7 +29,6 @@ const WASTE_BYTES_MIN = 32 * 1024 * 1024;
 const SNAPSHOT_PERIODS_MAX = 20;
 /** A log longer than this many tails is being retained for a lagging member. */
 const LOG_TAILS_MAX = 3;
-const FIRST_PATCHED_RELEASE = "0.7.0";
 const DAY_MS = 24 * 3_600_000;
 const EXPIRES_SOON_MS = 30 * DAY_MS;
 /** Warn earlier for a CA, because its new certificate must be distributed to every client. */
@@ -58,7 +55,6 @@ export function nodeFindings(member: Answered, known?: Degradation["cause"]): re
   const { measures } = member.status;
   if (measures === undefined) return [];
   return [
-    ...unpatchedEngine(member, measures),
     ...(known === "disk" || known === "processor"
       ? []
       : [...slowDisk(member, measures), ...stalls(member, measures)]),
@@ -76,20 +72,6 @@ export function nodeFindings(member: Answered, known?: Degradation["cause"]): re
     ...expiries(member, measures),
     ...previousAuthority(member, measures),
   ];
-}
-
-function unpatchedEngine({ name, status }: Answered, measures: NodeMeasures): readonly Finding[] {
-  const finding = {
-    ...UNPATCHED_ENGINE,
-    subject: name,
-    evidence: "its storage engine is unpatched: lmdb's published binary has known defects",
-  };
-  // Only advice, so that a script that runs `kvadm doctor` between upgrade steps can continue.
-  if (compareNames(status.version, FIRST_PATCHED_RELEASE) < 0)
-    return [
-      { ...finding, severity: "advice", remedy: `upgrade it to kvd ${FIRST_PATCHED_RELEASE} or later` },
-    ];
-  return metricOf(measures, "engine_mended") === 0 ? [{ ...finding, severity: "warning" }] : [];
 }
 
 function slowDisk({ name }: Answered, { timings }: NodeMeasures): readonly Finding[] {
@@ -323,7 +305,6 @@ function nodeWarnings(member: Answered): readonly Finding[] {
   const { measures } = member.status;
   if (measures === undefined) return [];
   return [
-    ...unpatchedEngine(member, measures),
     ...expiries(member, measures).map((one) => ({
       ...one,
       evidence: `${one.evidence}, and nothing has renewed it`,

@@ -3,7 +3,7 @@ import { statSync } from "node:fs";
 import { join } from "node:path";
 import koffi from "koffi";
 import type { Transaction } from "lmdb";
-import { lmdb } from "../../../src/system/io/lmdb-engine.ts";
+import { requireEngine } from "../../../src/system/io/lmdb-engine.ts";
 import { pageCensus } from "../../framework/storage/page-census.ts";
 
 /** A change without a value removes its key. */
@@ -15,7 +15,7 @@ const setLimit = koffi.load(null).func("int setrlimit(int, void *)");
 const limitFiles = (bytes: bigint) =>
   assert.equal(setLimit(RLIMIT_FSIZE, BigUint64Array.of(bytes, UNLIMITED)), 0);
 
-/** An environment with lmdb's default options for free pages and no workaround, and a model of what it must hold. */
+/** An environment with lmdb's default options for free pages, and a model of what it must hold. */
 export class CheckedStore {
   commits = 0;
   readonly #path: string;
@@ -44,7 +44,7 @@ export class CheckedStore {
   abort(changes: Changes) {
     this.#table.transactionSync(() => {
       this.#write(changes);
-      return lmdb.ABORT;
+      return requireEngine().ABORT;
     });
   }
 
@@ -103,7 +103,12 @@ export class CheckedStore {
 
   #open() {
     const file = { path: this.#path, pageSize: this.#pageSize, mapSize: 2 ** 33, noSubdir: false };
-    return lmdb.open<Buffer, number>({ ...file, encoding: "binary", noSync: true, overlappingSync: false });
+    return requireEngine().open<Buffer, number>({
+      ...file,
+      encoding: "binary",
+      noSync: true,
+      overlappingSync: false,
+    });
   }
 
   #write(changes: Changes) {

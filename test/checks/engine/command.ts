@@ -1,7 +1,5 @@
 import { join } from "node:path";
-import { whyUnpatched } from "../../../src/system/io/lmdb-engine.ts";
 import {
-  CannotRunError,
   type Faults,
   inScratchDirectory,
   OPTIONAL_WHOLE,
@@ -60,7 +58,6 @@ await runCheck({ usage: USAGE, options, positionalsMax: 5 }, async ({ seed, coun
     ["refill", () => refill(seed, count ?? 10, mb)],
   ]);
   for (const name of names) if (!parts.has(name)) throw new UsageError(`no part is named ${name}`);
-  if (whyUnpatched !== undefined) throw new CannotRunError(`the engine is not mended: ${whyUnpatched}`);
   const faults = [];
   for (const [name, part] of parts)
     if (names.length === 0 || names.includes(name)) faults.push(...(await part()));

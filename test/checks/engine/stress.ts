@@ -1,6 +1,5 @@
 import { execFileSync, spawn } from "node:child_process";
 import { join } from "node:path";
-import { whyUnpatched } from "../../../src/system/io/lmdb-engine.ts";
 import { withDirectory } from "../../framework/clusters/with-cluster.ts";
 import { endOf } from "../../framework/processes/programs.ts";
 import { REPOSITORY } from "../../framework/repository.ts";
@@ -10,12 +9,6 @@ export const DEFECTS = ["kept-list", "stale-cursor", "half-changed-tree"];
 export const PATCHED_ENGINE = join(REPOSITORY, "build/programs/engine");
 /** The directory in which lmdb looks for its binary by default. */
 export const PUBLISHED_ENGINE = join(REPOSITORY, "node_modules/lmdb");
-
-/** The options of a test that needs the mended engine. */
-export const PATCHED = {
-  skip: whyUnpatched !== undefined && "needs the mended engine, and so a C++ compiler",
-  timeout: 300_000,
-};
 
 /** A defect may end the process by a signal, so each program has its own. */
 async function run(program: string, args: readonly string[], variables = {}) {

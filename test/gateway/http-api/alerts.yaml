@@ -196,18 +196,6 @@ tests:
           - exp_labels: { job: kvd, severity: warning, backup: remote }
             exp_annotations: { summary: "The backup remote was never uploaded, or cannot be restored" }
 
-  - name: only an unpatched storage engine is an alert
-    interval: 1m
-    input_series:
-      - { series: 'kvd_engine_patched{job="kvd",instance="n1"}', values: 1x5 }
-      - { series: 'kvd_engine_patched{job="kvd",instance="n2"}', values: 0x5 }
-    alert_rule_test:
-      - alertname: KvdEngineUnpatched
-        eval_time: 2m
-        exp_alerts:
-          - exp_labels: { severity: warning, job: kvd, instance: n2 }
-            exp_annotations: { summary: n2 runs on the unpatched storage engine }
-
   - name: a certificate must name its node's address, and come from the CA of the others
     interval: 1m
     input_series:

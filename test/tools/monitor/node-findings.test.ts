@@ -32,19 +32,6 @@ t.test("an old snapshot is not reported while the next one is deliberately delay
   t.same(found(metrics({ snapshot_slot: 5_000, snapshot_paused: 1 }), { stateDurable: slot(30_000) }), []);
 });
 
-t.test("an unpatched engine is a warning, and an older release gets the advice to upgrade", async (t) => {
-  t.same(found(metrics({ engine_mended: 1 })), []);
-  t.match(found(metrics({ engine_mended: 0 })), [{ severity: "warning", remedy: /compiler/ }]);
-  t.match(found({}, { version: "0.6.0" }), [{ severity: "advice", remedy: /upgrade/ }]);
-});
-
-t.test("status warns of an unpatched engine", async (t) => {
-  const warnings = (engine_mended: number) =>
-    statusWarnings(polled([{ measures: metrics({ engine_mended }), status: { version: VERSION } }]));
-  t.match(warnings(0), [/^n1: its storage engine is unpatched.*compiler/]);
-  t.same(warnings(1), []);
-});
-
 t.test("an etcd listener without TLS is a warning, unless it is on loopback", async (t) => {
   const listener = (reach: string) => ({
     settings: new Map(Object.entries({ "etcd.plain_http": "on", "etcd.listen": reach })),

@@ -1,7 +1,7 @@
 import type { Database, PutOptions, RangeOptions, RootDatabase } from "lmdb";
 import { present } from "../../../core/base/assert.ts";
 import { newCopy } from "../../../core/base/new-bytes.ts";
-import { lmdb, whyUnpatched } from "../../../system/io/lmdb-engine.ts";
+import { requireEngine } from "../../../system/io/lmdb-engine.ts";
 import {
   type Environment,
   type EnvironmentOptions,
@@ -19,7 +19,6 @@ import { readAhead } from "./lmdb-read-ahead.ts";
 import { groupMapBytes, mapBytes } from "./map-bytes.ts";
 import { withRoomToOpen } from "./room-to-open.ts";
 import { HISTORY_TABLE, headBytes, joinTail, mayHaveTail, tailKey } from "./row-tails.ts";
-import { Workarounds } from "./unpatched-engine.ts";
 
 /*
  * The only module that opens an environment of lmdb. It relies on these facts, found by experiment with the pinned version:
@@ -96,7 +95,6 @@ export class LmdbEnvironment implements Environment {
   readonly #tables = new Map<string, Table>();
   /** lmdb may return the same transaction for several pins. */
   readonly #pinned: ReadTransaction[] = [];
-  readonly #workarounds = whyUnpatched === undefined ? undefined : new Workarounds();
   #cutsKeys = false;
 
   /** Throws when the environment or a table cannot be opened. */
@@ -105,12 +103,11 @@ export class LmdbEnvironment implements Environment {
     mapSize ??= mapBytes();
     const ownMapSize = OF_SHARD_GROUP.test(options.path) ? groupMapBytes(mapSize) : mapSize;
     this.#root = withRoomToOpen(options, ownMapSize, (path) =>
-      lmdb.open<Uint8Array, Uint8Array>({
+      requireEngine().open<Uint8Array, Uint8Array>({
         path,
         noSubdir: false,
         overlappingSync: false,
         ...START_AT_ONCE,
-        ...this.#workarounds?.options,
         encoding: "binary",
         keyEncoding: "binary",
         pageSize: PAGE_BYTES,
@@ -282,16 +279,14 @@ export class LmdbEnvironment implements Environment {
     }
     // lmdb caches every database it has opened by directory name, which retains its memory.
     const own = new Set<unknown>([this.#root, ...this.#tables.values()]);
-    for (const [name, database] of lmdb.allDbs) if (own.has(database)) lmdb.allDbs.delete(name);
+    const { allDbs } = requireEngine();
+    for (const [name, database] of allDbs) if (own.has(database)) allDbs.delete(name);
   }
 
   #write(
     operations: Iterable<RowOperation>,
     append: (table: Table, key: Uint8Array, value: Uint8Array) => void,
   ): void {
-    this.#workarounds?.mergeFreeRecords(
-      present(this.#tables.values().next().value, "an environment has a table"),
-    );
     for (const operation of operations) {
       const { table, key, isLast } = operation;
       const value = this.#hasTails() ? this.#writeTail(operation) : operation.value;

@@ -25,6 +25,7 @@ import type { SnapshotManifest } from "../../../node/storage/snapshot.ts";
 import { openSnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
 import { PAST_TABLES } from "../../../node/storage/state/initial-state.ts";
 import { local } from "../../../system/files/whole-file.ts";
+import { requireEngine } from "../../../system/io/lmdb-engine.ts";
 import { collectSpentBuffers } from "../../../system/io/spent-buffers.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { type BackupRecord, principalTag } from "../format/backup-record.ts";
@@ -85,6 +86,8 @@ export class ReplayedState {
 
   /** Builds the state of a plan whose full backup is checked. The caller closes it. Rejects with BackupDamage. */
   static async of(plan: Omit<RestorePlan, "newest">, replaying: Replaying): Promise<ReplayedState> {
+    // Further down, this failure could pass for a damaged file.
+    requireEngine();
     const { full, changes, atMs } = plan;
     const { scratch, job } = replaying;
     const path = await local(scratch, () => mkdtemp(join(scratch, "state-")));

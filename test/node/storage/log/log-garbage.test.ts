@@ -2,7 +2,7 @@ import t from "tap";
 import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../../src/node/storage/data-directory.ts";
 import { createEnvironment } from "../../../../src/node/storage/lmdb/lmdb-environment.ts";
-import { lmdb } from "../../../../src/system/io/lmdb-engine.ts";
+import { requireEngine } from "../../../../src/system/io/lmdb-engine.ts";
 import { initialised, scratch } from "../../../framework/storage/scratch.ts";
 import {
   deps,
@@ -40,7 +40,7 @@ t.test("a few large slots that were truncated leave the disk without another wri
 });
 
 t.test("nothing is kept of an environment that was closed", async (t) => {
-  const { allDbs } = lmdb;
+  const { allDbs } = requireEngine();
   const before = allDbs.size;
   for (let number = 0; number < 20; number++) {
     const environment = await createEnvironment(`${scratch(t)}-${number}`, ["chunks"]);

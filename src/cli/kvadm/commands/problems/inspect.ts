@@ -25,6 +25,7 @@ import {
   readSnapshotsOffline,
   readStateOffline,
 } from "../../../../node/storage/offline/offline-state.ts";
+import { requireEngine } from "../../../../system/io/lmdb-engine.ts";
 import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
 import { titledText } from "../../../../system/text/table.ts";
 import {
@@ -73,6 +74,8 @@ export const inspectCommand: Command = {
 };
 
 async function inspect(run: Run): Promise<Result> {
+  // Otherwise intact files would be reported as unreadable.
+  requireEngine();
   const path = run.args.text("data-dir");
   const isLog = run.args.flag("log");
   const from = wholeNumber(run, "from");

@@ -4,6 +4,7 @@ import { ProgramError, usageError } from "../../../../core/base/program-error.ts
 import type { SnapshotManifest } from "../../../../node/storage/snapshot.ts";
 import { withScratch } from "../../../../system/files/scratch.ts";
 import { refuseExisting, WholeFile } from "../../../../system/files/whole-file.ts";
+import { requireEngine } from "../../../../system/io/lmdb-engine.ts";
 import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
 import { showScope } from "../../../../system/text/shard-text.ts";
 import { titledText } from "../../../../system/text/table.ts";
@@ -65,6 +66,7 @@ async function recover(run: Run): Promise<Result | ExitCode> {
   if (file === undefined && !isDryRun)
     throw usageError("specify --out FILE for the snapshot, or --dry-run to see what it would hold");
   if (file === "-") throw usageError("--out requires a file name: standard output is used for the plan");
+  requireEngine();
   const { survivors, replicas, close } = await openStoppedNodes(args.texts("data-dirs"), new SystemCrypto());
   try {
     const plan = planRecovery(survivors);

@@ -1,4 +1,5 @@
 import { plannedMember } from "../../../../node/settings/node-file.ts";
+import { requireEngine } from "../../../../system/io/lmdb-engine.ts";
 import { parseDuration } from "../../../../system/text/duration.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
@@ -55,6 +56,8 @@ export const joinCommand: Command = {
 };
 
 async function join(run: Run): Promise<Result> {
+  // The cluster must not gain a member that cannot start.
+  requireEngine();
   const joiner = await joinerOf(run);
   const directory = new JoinDirectory(run, (await locationOf(run)).directory);
   if (await directory.holdsNode()) {

@@ -4,7 +4,6 @@ import { tmpdir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
 import type { Client } from "../../../../client/client.ts";
 import { openClient } from "../../../../client/open.ts";
-import { whyUnpatched } from "../../../../system/io/lmdb-engine.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { END_SIGNALS, onSignals } from "../../../../system/processes/signals.ts";
 import { columnsOf } from "../../../../system/text/table.ts";
@@ -15,10 +14,6 @@ import type { Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { physicalLines } from "../../../shared/terminal/physical-lines.ts";
 
-const ENGINE_TEXT =
-  whyUnpatched === undefined
-    ? "The nodes run on the patched storage engine."
-    : `The nodes run on the unpatched storage engine: ${whyUnpatched}.\nThis is fine for a demo. Before storing real data, run kvadm doctor for the fix.`;
 const REFRESH_MS = 1_000;
 const POLL_MS = 2_000;
 
@@ -68,8 +63,6 @@ The console shows the cluster in a browser: ${cluster.urls()[0]}/
 Kill the leader to see another node take over, then restart it:
   ${kvadm} dev kill $(${kvadm} leader -o value) --dir ${cluster.dir}
   ${kvadm} dev restart --dir ${cluster.dir}
-
-${ENGINE_TEXT}
 
 Ctrl-C stops the cluster and removes the data.
 
