@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import t from "tap";
@@ -54,4 +54,23 @@ t.test("the commands that a purge advises delete what it has kept", async (t) =>
   const { stderr } = spawnSync("sh", ["-c", confined, "postrm", "purge"], { encoding: "utf8" });
   for (const advice of stderr.match(/rm -r.*/g) ?? []) t.equal(spawnSync("sh", ["-c", advice]).status, 0);
   t.same([readdirSync(join(root, "var/lib")), readdirSync(join(root, "etc/kvd"))], [[], []]);
+});
+
+t.test("an upgrade reports an off-site backup that is no longer uploaded", async (t) => {
+  const root = tempDirectory(t);
+  mkdirSync(join(root, "etc/default"), { recursive: true });
+  const textOf = (name: string) => readFileSync(join(REPOSITORY, "scripts/deb", name), "utf8");
+  const [definition = ""] = /^report_refused_upload\(\).*?^\}/ms.exec(textOf("postinst")) ?? [];
+  const confined = `set -e\n${definition.replaceAll(" /etc/", ` ${root}/etc/`)}\nreport_refused_upload`;
+  const remote = "KVD_BACKUP_REMOTE=offsite:kvd";
+  for (const [settings, stderr] of [
+    [remote, /is not uploaded.*--encrypt-to/s],
+    ["BACKUP_OPTIONS=--follow --remote offsite:kvd", /is not uploaded/],
+    ["", /^$/],
+    [`${remote}\nBACKUP_OPTIONS=--encrypt-to age1key`, /^$/],
+    [`${remote}\nKVD_BACKUP_UPLOAD_UNENCRYPTED=true`, /^$/],
+  ] as const) {
+    writeFileSync(join(root, "etc/default/kvd-backup"), `${textOf("default-backup")}${settings}\n`);
+    t.match(spawnSync("sh", ["-c", confined], { encoding: "utf8" }), { status: 0, stderr }, settings);
+  }
 });

@@ -12,8 +12,11 @@ const WATCHED_MAX = 32;
 export const REMOTE_PREFIX = "remote:";
 /** The time that it reports before the first upload. The cluster does not accept 0. */
 export const NEVER_MS = 1;
-/** What it reports instead of a time while a restore from the remote would fail. Older releases and alerts see a late backup. */
-export const OBSTACLE_MS = { conflict: 2, unreadable: 3 } as const;
+/**
+ * What it reports instead of a time while a restore from the remote would fail, or while it refuses to upload.
+ * Older releases and alerts see a late backup.
+ */
+export const OBSTACLE_MS = { conflict: 2, unreadable: 3, unencrypted: 4 } as const;
 export type Obstacle = keyof typeof OBSTACLE_MS;
 
 export interface WatchedBackup {

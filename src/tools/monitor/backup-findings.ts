@@ -9,9 +9,21 @@ const BACKUP_AGE_MS_MAX = 30 * 60_000;
 /** Backup names are untrusted and admins paste fixes into a shell, so a fix includes the name only if it needs no quoting. */
 const PLAIN_WORD = /^\w[\w@%+=:,./-]*$/;
 
-const OBSTACLES: Readonly<Record<Obstacle, string>> = {
-  conflict: "shares its path with another cluster's history",
-  unreadable: "has unreadable files that a restore needs",
+const BLOCKED_RESTORE = {
+  consequence: "a restore from this remote would stop, or return another cluster's data",
+  remedy: "the job's log names the generation and the fix; on its host: journalctl -u kvd-backup",
+};
+
+const OBSTACLES: Readonly<Record<Obstacle, Pick<Finding, "evidence" | "consequence" | "remedy">>> = {
+  conflict: { ...BLOCKED_RESTORE, evidence: "shares its path with another cluster's history" },
+  unreadable: { ...BLOCKED_RESTORE, evidence: "has unreadable files that a restore needs" },
+  unencrypted: {
+    evidence: "is not uploaded, because it is unencrypted",
+    consequence: "recent changes would not survive the loss of all machines",
+    remedy:
+      "on its host, add --encrypt-to KEY to BACKUP_OPTIONS in /etc/default/kvd-backup, or --upload-unencrypted to accept the risk; " +
+      "then: systemctl restart kvd-backup",
+  },
 };
 
 export interface BackupAge {
@@ -20,7 +32,7 @@ export interface BackupAge {
   /** In seconds, according to a member's clock. */
   readonly ageMs: number;
   readonly isLate: boolean;
-  /** Why a restore from this remote would fail. Its time is then unknown, and it counts as late. */
+  /** Why this remote is unusable. Its time is then unknown, and it counts as late. */
   readonly obstacle?: Obstacle;
 }
 
@@ -31,7 +43,9 @@ export function backupAges(answered: readonly Answered[]): readonly BackupAge[] 
   return metricsIn(measures, "backup_until_ms:*")
     .map(([name, untilMs]) => {
       const ageMs = 1_000 * Math.max(1, Math.round(((measures?.wallMs ?? 0) - untilMs) / 1_000));
-      const obstacle = (["conflict", "unreadable"] as const).find((one) => OBSTACLE_MS[one] === untilMs);
+      const obstacle = (["conflict", "unreadable", "unencrypted"] as const).find(
+        (one) => OBSTACLE_MS[one] === untilMs,
+      );
       return { name, untilMs, ageMs, isLate: ageMs > BACKUP_AGE_MS_MAX, ...(obstacle && { obstacle }) };
     })
     .sort((one, other) => one.name.localeCompare(other.name));
@@ -49,7 +63,7 @@ export function backupFindings(answered: readonly Answered[]): readonly Finding[
     .filter(({ isLate }) => isLate)
     .map(({ name, untilMs, ageMs, obstacle }) =>
       obstacle !== undefined
-        ? blockedRestore(name, obstacle)
+        ? obstacleFinding(name, obstacle)
         : {
             severity: "warning",
             subject: "cluster",
@@ -62,14 +76,16 @@ export function backupFindings(answered: readonly Answered[]): readonly Finding[
     );
 }
 
-function blockedRestore(name: string, obstacle: Obstacle): Finding {
-  return {
-    severity: "warning",
-    subject: "cluster",
-    evidence: `the backup ${name} ${OBSTACLES[obstacle]}`,
-    consequence: "a restore from this remote would stop, or return another cluster's data",
-    remedy: "the job's log names the generation and the fix; on its host: journalctl -u kvd-backup",
-  };
+/** The off-site copies that stay unusable until an operator acts. */
+export function obstacleFindings(answered: readonly Answered[]): readonly Finding[] {
+  return backupAges(answered).flatMap(({ name, obstacle }) =>
+    obstacle === undefined ? [] : [obstacleFinding(name, obstacle)],
+  );
+}
+
+function obstacleFinding(name: string, obstacle: Obstacle): Finding {
+  const { evidence, ...advice } = OBSTACLES[obstacle];
+  return { severity: "warning", subject: "cluster", evidence: `the backup ${name} ${evidence}`, ...advice };
 }
 
 const NO_BACKUP: Finding = {

@@ -2,6 +2,7 @@ import { allMetrics, firstClientExpiry, hasMetric, metricOf } from "../../core/b
 import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
 import { defragmentationOf, diskUseOf } from "../../core/wire/disk-metrics.ts";
 import type { NodeMeasures } from "../../core/wire/status-messages.ts";
+import { obstacleFindings } from "./backup-findings.ts";
 import { certificateFindings } from "./certificate-findings.ts";
 import type { Degradation } from "./degraded-members.ts";
 import type { Answered, Finding } from "./findings.ts";
@@ -316,7 +317,11 @@ function nodeWarnings(member: Answered): readonly Finding[] {
 
 /** Lines for `kvadm status`, which do not affect its verdict. */
 export function statusWarnings(answered: readonly Answered[]): readonly string[] {
-  const all = [...answered.flatMap(nodeWarnings), ...certificateFindings(answered)];
+  const all = [
+    ...answered.flatMap(nodeWarnings),
+    ...certificateFindings(answered),
+    ...obstacleFindings(answered),
+  ];
   const subjects = new Map<string, readonly string[]>();
   for (const { subject, evidence, remedy } of all) {
     const text = `${evidence}: ${remedy}`;

@@ -1,6 +1,6 @@
 import type { Client } from "../../../client/client.ts";
 import { hasRule } from "../../../core/base/cluster-version.ts";
-import { NEVER_MS } from "../../../core/kv/watched-backups.ts";
+import { NEVER_MS, OBSTACLE_MS } from "../../../core/kv/watched-backups.ts";
 import { backupAges } from "../../monitor/backup-findings.ts";
 import { answeredOf } from "../../monitor/findings.ts";
 import { NODE_TIMEOUT_MS, pollMembers } from "../../monitor/poll.ts";
@@ -31,7 +31,9 @@ export class RemoteReport {
       if (!answered.some(({ status }) => hasRule(status.clusterVersion, "watched-backups"))) return;
       this.#reportedMs = backupAges(answered).find(({ name }) => name === this.#name)?.untilMs;
     }
-    const reachedMs = untilMs ?? this.#reportedMs ?? NEVER_MS;
+    // A job that tries to upload no longer refuses to.
+    const knownMs = this.#reportedMs === OBSTACLE_MS.unencrypted ? undefined : this.#reportedMs;
+    const reachedMs = untilMs ?? knownMs ?? NEVER_MS;
     if (reachedMs === this.#reportedMs) return;
     await this.#client.operator.noteBackup(new Date(reachedMs), { signal }, this.#name);
     this.#reportedMs = reachedMs;

@@ -63,6 +63,10 @@ export const runBackup: Command = {
       type: "string",
       describe: "also keep a copy on this rclone remote, NAME:PATH; or KVD_BACKUP_REMOTE",
     },
+    "upload-unencrypted": {
+      type: "boolean",
+      describe: "upload to the remote without --encrypt-to; or KVD_BACKUP_UPLOAD_UNENCRYPTED=true",
+    },
     name: {
       type: "string",
       describe: "the name under which the cluster monitors this backup [HOST:DIRECTORY]",
@@ -86,7 +90,10 @@ export const runBackup: Command = {
     ["$0 backup run --to /srv/kvd-backup", "run every few minutes, before the cluster discards its history"],
     ["$0 backup run --to /srv/kvd-backup --follow", "back up continuously"],
     ["$0 backup run --to /srv/kvd-backup --encrypt-to age1...", "the private key is needed only to restore"],
-    ["$0 backup run --to /srv/kvd-backup --remote s3:bucket/kvd", "keep an off-site copy"],
+    [
+      "$0 backup run --to /srv/kvd-backup --remote s3:bucket/kvd --encrypt-to age1...",
+      "keep an off-site copy",
+    ],
   ],
   run: backUp,
 };
@@ -100,7 +107,7 @@ async function backUp(run: Run): Promise<Result> {
   const everyMs = parseDuration(args.optionalText("every") ?? "3s", "--every");
   const settings = { ...(await settingsOf(run)), name: nameOf(run, path) };
   const limit = sizeLimitOf(run);
-  const address = remoteAddressOf(run, settings);
+  const address = remoteAddressOf(run);
   // Root's key is read outside this call, because the directory's owner may not have permission to read it.
   const owners =
     existsSync(path) && [statSync(path), lstatSync(resolve(path))].some(({ uid }) => uid !== 0)
@@ -150,20 +157,21 @@ function checkLocal(run: Run, path: string): void {
   });
 }
 
-/** Validates the address, and warns if the upload is unencrypted. */
-function remoteAddressOf(run: Run, { recipients }: BackupSettings): string | undefined {
-  const address =
-    run.args.optionalText("remote") ?? (run.terminal.environment["KVD_BACKUP_REMOTE"] || undefined);
-  if (address === undefined) return undefined;
-  const note = `warning: the backup is uploaded unencrypted, so anyone who can read '${remoteName(address)}' can read all data; pass --encrypt-to\n`;
-  if (recipients.length === 0) print(run, { note });
+function remoteAddressOf({ args, terminal }: Run): string | undefined {
+  const address = args.optionalText("remote") ?? (terminal.environment["KVD_BACKUP_REMOTE"] || undefined);
+  // This throws for a malformed address, before anything is written.
+  if (address !== undefined) remoteName(address);
   return address;
 }
 
 function uploadsTo(remote: Rclone, run: Run, context: BackupContext): Uploads {
   const { settings, writer } = context;
+  const isAccepted =
+    run.args.flag("upload-unencrypted") ||
+    ["true", "1"].includes(run.terminal.environment["KVD_BACKUP_UPLOAD_UNENCRYPTED"] ?? "");
   return new Uploads(context, {
     remote,
+    needsEncryption: settings.recipients.length === 0 && !isAccepted,
     owner: `${settings.name} ${resolve(writer.path)}`,
     name: fittedName(`${REMOTE_PREFIX}${remote.name}@${settings.name}`),
     onCurrent: (untilMs) => print(run, { note: `kvadm: ${copiedLine(remote.name, untilMs)}` }),

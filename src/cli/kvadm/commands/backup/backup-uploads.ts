@@ -26,6 +26,8 @@ export interface Destination {
   readonly owner: string;
   /** The cluster monitors the remote under this name. */
   readonly name: string;
+  /** The backup is unencrypted, and the operator has not accepted that. Every upload then fails. */
+  readonly needsEncryption?: boolean;
   /** Called after the first background upload, and when uploads resume after a failure. */
   onCurrent(untilMs: number): void;
 }
@@ -39,6 +41,7 @@ export class Uploads {
   readonly #uploader: Uploader;
   readonly #report: RemoteReport;
   readonly #onCurrent: Destination["onCurrent"];
+  readonly #needsEncryption: boolean;
   readonly #stopping = new AbortController();
   #background: Promise<void> | undefined;
   #reportMs: number | undefined;
@@ -47,11 +50,12 @@ export class Uploads {
   /** Failed claims since the last upload. */
   #claims = 0;
 
-  constructor(context: UploadsContext, { remote, owner, name, onCurrent }: Destination) {
+  constructor(context: UploadsContext, { remote, owner, name, needsEncryption, onCurrent }: Destination) {
     const { client, clock, writer } = context;
     this.remote = remote;
     this.#context = context;
     this.#onCurrent = onCurrent;
+    this.#needsEncryption = needsEncryption === true;
     this.#report = new RemoteReport(client, name);
     const onCopied = (untilMs: number, signal: AbortSignal, obstacle?: Obstacle): Promise<void> => {
       this.untilMs = untilMs;
@@ -64,6 +68,14 @@ export class Uploads {
 
   /** Runs one upload cycle. After GenerationTaken, call `beforeCycle` and take another backup. */
   async once(job: Job): Promise<void> {
+    if (this.#needsEncryption) {
+      await this.#report.send(OBSTACLE_MS.unencrypted, job.signal);
+      throw new ProgramError(
+        `nothing is uploaded, because anyone who can read '${this.remote.name}' could read all data: ` +
+          "pass --encrypt-to, or --upload-unencrypted to accept that",
+        { reason: "unsafe", code: "unencrypted_upload" },
+      );
+    }
     const lock = await this.#context.writer.lockUploads();
     try {
       await this.#report.send(this.#reportMs, job.signal);

@@ -28,12 +28,14 @@ const WITH_RCLONE = {
   skip: spawnSync("rclone", ["version"]).status !== 0 && "rclone is needed (Debian: rclone)",
   timeout: 300_000,
 };
+const BY_DEFAULT = { KVD_BACKUP_UPLOAD_UNENCRYPTED: "" };
 const root = tempDirectory(t);
 const cluster = await startCluster(t, { nodes: 1 });
 const ENVIRONMENT = {
   PATH: process.env["PATH"],
   KVD_ENDPOINTS: cluster.endpoints().join(),
   KVD_TIMEOUT: "60s",
+  KVD_BACKUP_UPLOAD_UNENCRYPTED: "true",
 };
 
 /** `@` stands for the test's directory. */
@@ -44,9 +46,9 @@ async function run(line: string, environment = {}) {
   return runWith(program === "kvcli" ? KVCLI : KVADM, words, { ...ENVIRONMENT, ...environment });
 }
 
-function follow(t: Test, options: string) {
+function follow(t: Test, options: string, environment = {}) {
   const child = spawn(join(REPOSITORY, "bin/kvadm"), wordsOf(`backup run --follow ${options}`), {
-    env: ENVIRONMENT,
+    env: { ...ENVIRONMENT, ...environment },
     stdio: "ignore",
   });
   t.teardown(() => void child.kill("SIGKILL"));
@@ -66,7 +68,7 @@ t.test("without rclone the local backup is saved, and the remote is reported as 
   t.match(await run("kvadm backup run --to @/bare --name bare", { PATH: root, KVD_BACKUP_REMOTE: "s3:b" }), {
     status: 9,
     stdout: /the backup is current/,
-    stderr: /uploaded unencrypted.*rclone is not installed/s,
+    stderr: /rclone is not installed/,
   });
   t.match(await run("kvadm backup status"), {
     status: 7,
@@ -75,6 +77,33 @@ t.test("without rclone the local backup is saved, and the remote is reported as 
   t.match((await run("kvadm doctor")).stdout, /remote:s3:b@bare has never been uploaded/);
   t.match((await run("kvadm status -o json")).stdout, /"backup_until_ms": ?\d{13}/);
   t.match(await run("kvadm backup run --to @/bare --remote /mnt"), { status: 2, stderr: /NAME:PATH/ });
+});
+
+t.test("an unencrypted backup is saved, but uploaded only on request", WITH_RCLONE, async (t) => {
+  const options = "--to @/clear --name clear --remote :local:@/exposed";
+  t.match(await run(`kvadm backup run ${options}`, BY_DEFAULT), {
+    status: 8,
+    stdout: /the backup is current/,
+    stderr: /nothing is uploaded.*--encrypt-to, or --upload-unencrypted/,
+  });
+  t.match(await run("kvadm backup status"), { status: 7, stdout: /exposed@clear .* unencrypted/ });
+  t.match((await run("kvadm status")).stdout, /exposed@clear is not uploaded.*--encrypt-to/s);
+
+  const child = follow(t, `--every 100ms ${options}`, BY_DEFAULT);
+  const saved = () => new BackupDirectory(join(root, "clear")).series[0]?.last?.folder_changes ?? 0;
+  for (const count of [1, 2]) {
+    await run(`kvcli put clear ${count}`);
+    await until("a continuous backup saves the change", async () => saved() >= count || undefined);
+  }
+  child.kill();
+  await once(child, "exit");
+  t.notOk(fs.existsSync(join(root, "exposed")));
+
+  t.match(await run(`kvadm backup run ${options} --upload-unencrypted`, BY_DEFAULT), {
+    status: 0,
+    stdout: /the remote copy is current/,
+  });
+  t.notMatch((await run("kvadm status")).stdout, /is not uploaded/);
 });
 
 t.test("a remote in place of the directory is refused, or gets a warning", async (t) => {
@@ -98,7 +127,7 @@ t.test(
     fs.writeFileSync(join(root, "key"), identity);
     const backUp = `kvadm backup run --to @/a --name a --remote :local:@/far --encrypt-to ${await identityToRecipient(identity)}`;
     await run("kvadm backup run --to @/a --name a");
-    t.match(await run(backUp), { status: 0, stdout: /the remote copy is current/ });
+    t.match(await run(backUp, BY_DEFAULT), { status: 0, stdout: /the remote copy is current/ });
     t.match(fs.readdirSync(join(root, "far")), [/^000002/], "the unencrypted generation is not uploaded");
     fs.cpSync(join(root, "a"), join(root, "old"), { recursive: true });
     t.match(await run(backUp), { status: 0, stderr: /^$/ });
