@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import type { Options } from "yargs";
 import type { Job } from "../../../core/base/job.ts";
-import { ProgramError } from "../../../core/base/program-error.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import { withScratch } from "../../../system/files/scratch.ts";
 import { HAND_WRITTEN_BYTES_MAX, readTextOrInput } from "../../../system/files/text-file.ts";
@@ -42,6 +42,15 @@ export const GENERATION_OPTION: Readonly<Record<string, Options>> = {
       "a generation from kvadm backup ls; uses its latest state, or --at in its history and by its clock",
   },
 };
+
+/** Throws a usage error if a path to write is meant as a remote. The message omits it, because it may have credentials. */
+export function refuseRemote(path: string, argument: string): void {
+  const hasTimeOfDay = /^[^:,]*\d\d:\d\d/.test(path);
+  if (!looksRemote(path) || hasTimeOfDay || (!path.includes(":") && existsSync(path))) return;
+  throw usageError(
+    `${argument} must be a local path (if it is one, start it with ./); for an off-site copy, use kvadm backup run with --remote`,
+  );
+}
 
 /** Reads the private keys from this file, which defaults to `--identity`. Empty without a file. */
 export async function identitiesOf(

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { existsSync, lstatSync, statSync } from "node:fs";
 import { hostname } from "node:os";
-import { dirname, resolve } from "node:path";
+import { resolve } from "node:path";
 import { KvdError } from "../../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { sizeBytes } from "../../../../core/base/text/size.ts";
@@ -15,13 +15,11 @@ import { diskIdOf, diskSpace } from "../../../../system/io/disk-space.ts";
 import { IdleMemory } from "../../../../system/io/idle-memory.ts";
 import { SystemClock } from "../../../../system/io/system-clock.ts";
 import { pause, SystemTimers } from "../../../../system/io/system-timers.ts";
-import { withoutSecretParameters } from "../../../../system/text/connection-string.ts";
 import { parseDuration } from "../../../../system/text/duration.ts";
 import { refuseInvalidRecipients } from "../../../../tools/backup/format/encryption.ts";
 import { rememberDirectory } from "../../../../tools/backup/known-directories.ts";
 import { GenerationTaken } from "../../../../tools/backup/remote/generation-upload.ts";
 import { Rclone, remoteName } from "../../../../tools/backup/remote/rclone.ts";
-import { looksRemote } from "../../../../tools/backup/remote/rclone-settings.ts";
 import type { BackupContext, BackupSettings } from "../../../../tools/backup/run/backup-context.ts";
 import { BackupWriter } from "../../../../tools/backup/run/backup-writer.ts";
 import { HistoryGap } from "../../../../tools/backup/run/change-feed.ts";
@@ -35,6 +33,7 @@ import { runJob } from "../../../shared/program/job.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { inNodeDirectory } from "../../../shared/settings/denied-file.ts";
+import { refuseRemote } from "../../../shared/syntax/backup-options.ts";
 import { repeatDuring, Uploads } from "./backup-uploads.ts";
 import { withSource } from "./snapshot-save.ts";
 
@@ -102,7 +101,7 @@ async function backUp(run: Run): Promise<Result> {
   const { args } = run;
   const path = args.optionalPath("to");
   if (path === undefined) throw usageError("--to is missing: specify the backup's directory");
-  if (looksRemote(path)) checkLocal(run, path);
+  refuseRemote(path, "--to");
   if (args.has("every") && !args.flag("follow")) throw usageError("--every requires --follow");
   const everyMs = parseDuration(args.optionalText("every") ?? "3s", "--every");
   const settings = { ...(await settingsOf(run)), name: nameOf(run, path) };
@@ -143,18 +142,6 @@ async function backUp(run: Run): Promise<Result> {
   } finally {
     writer.close();
   }
-}
-
-/** A directory may have a colon in its name. Credentials in it would become the backup's name, which the cluster shows. */
-function checkLocal(run: Run, path: string): void {
-  if (!path.includes(":") && existsSync(path)) return;
-  if (!existsSync(dirname(path)) || withoutSecretParameters(path) !== path)
-    throw usageError(
-      "--to must be a local directory (if it is one, start it with ./); specify a remote with --remote",
-    );
-  print(run, {
-    note: `warning: --to '${path}' is a local directory; for an off-site copy, specify a remote with --remote\n`,
-  });
 }
 
 function remoteAddressOf({ args, terminal }: Run): string | undefined {

@@ -31,6 +31,7 @@ import {
   IDENTITY_OPTION,
   identitiesOf,
   readBackup,
+  refuseRemote,
   restoredBackup,
 } from "../../../shared/syntax/backup-options.ts";
 import { AT_OPTION } from "../../../shared/syntax/time-option.ts";
@@ -197,6 +198,7 @@ async function verify(run: Run, listed: BackupDirectory, job: Job): Promise<Resu
 async function restore(run: Run): Promise<Result> {
   const file = run.args.optionalPath("out");
   if (file === undefined) throw usageError("--out is missing: specify the snapshot file to write");
+  refuseRemote(file, "--out");
   const mayReplace = run.args.flag("force");
   if (!mayReplace) refuseExisting(file);
   const { at, manifest, revoked, hasRevoked, lacking } = await runJob(

@@ -15,6 +15,7 @@ import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { endpointsOf, namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { refuseRemote } from "../../../shared/syntax/backup-options.ts";
 import { snapshotProblem } from "../../../shared/syntax/snapshot-input.ts";
 
 export const saveSnapshot: Command = {
@@ -46,6 +47,7 @@ export const saveSnapshot: Command = {
 async function save(run: Run): Promise<Result> {
   const file = run.args.text("file");
   refuseUrl(file);
+  refuseRemote(file, "the file");
   const maxAge = run.args.optionalText("max-age");
   const maxAgeMs = maxAge === undefined ? 0 : parseDuration(maxAge, "--max-age");
   if (file === "-" && run.terminal.isOutputTty) {

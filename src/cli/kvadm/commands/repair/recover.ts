@@ -33,6 +33,7 @@ import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import { printResult } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
+import { refuseRemote } from "../../../shared/syntax/backup-options.ts";
 import { groupFields, groupLines, recoveryFields, recoveryLines } from "../../recovery/recovery-lines.ts";
 
 /** `kvadm recover`: salvages a snapshot from a cluster that has permanently lost its majority. */
@@ -66,6 +67,7 @@ async function recover(run: Run): Promise<Result | ExitCode> {
   if (file === undefined && !isDryRun)
     throw usageError("specify --out FILE for the snapshot, or --dry-run to see what it would hold");
   if (file === "-") throw usageError("--out requires a file name: standard output is used for the plan");
+  if (file !== undefined) refuseRemote(file, "--out");
   requireEngine();
   const { survivors, replicas, close } = await openStoppedNodes(args.texts("data-dirs"), new SystemCrypto());
   try {

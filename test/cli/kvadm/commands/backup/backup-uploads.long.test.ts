@@ -106,13 +106,15 @@ t.test("an unencrypted backup is saved, but uploaded only on request", WITH_RCLO
   t.notMatch((await run("kvadm status")).stdout, /is not uploaded/);
 });
 
-t.test("a remote in place of the directory is refused, or gets a warning", async (t) => {
+t.test("a remote in place of a local path is refused", async (t) => {
   const before = process.cwd();
   t.teardown(() => process.chdir(before));
   process.chdir(root);
-  for (const to of ["s3:bucket/kvd", ":s3,secret_access_key=hidden:bucket"])
-    t.match(await run(`kvadm backup run --to ${to}`), { status: 2, stderr: /--remote/ });
-  t.match(await run("kvadm backup run --to s3:bucket"), { status: 0, stderr: /is a local directory/ });
+  for (const command of ["backup run --to", "snapshot save", "backup restore bare --out", "recover n1 --out"])
+    for (const to of ["s3:bucket", "s3:bucket/kvd", ":s3,secret_access_key=hidden:bucket"])
+      t.match(await run(`kvadm ${command} ${to}`), { status: 2, stderr: /must be a local path.*--remote/ });
+  t.notOk(fs.existsSync("s3:bucket"));
+  t.match(await run("kvadm snapshot save kvd-2026-03-01T14:05:00.snap"), { status: 0 });
   fs.mkdirSync("env=prod,keys=all");
   for (const command of ["run --to", "ls"])
     t.match(await run(`kvadm backup ${command} env=prod,keys=all`), { status: 0, stderr: /^$/ });
