@@ -145,11 +145,11 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
     await t.rejects(other.call("Auth.UserGrantRole", { user: "nightly", role: "root" }), DENIED);
   });
 
-  await t.test("a restore names the users whose old passwords it brings back", async (t) => {
+  await t.test("a restore omits the users whose old passwords it would bring back", async (t) => {
     const at = new Date().toISOString();
     await admin.call("Auth.UserChangePassword", { name: "ada", password: "third" });
     await kvadm(["backup", "run", "--to", path("backup")]);
-    const { stderr } = await runProgram("kvadm", [
+    const { stdout } = await runProgram("kvadm", [
       "backup",
       "restore",
       path("backup"),
@@ -158,7 +158,7 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
       "--out",
       path("old"),
     ]);
-    t.match(stderr, /changed later: ada;/);
+    t.match(stdout, /omitted .* changed later: ada;/);
   });
 
   await t.test("a change that would leave other access in force is refused", async (t) => {

@@ -23,7 +23,7 @@ import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { runJob } from "../../../shared/program/job.ts";
-import { tableText } from "../../../shared/program/output.ts";
+import { tableText, warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import {
   BACKUP_POSITIONAL,
@@ -78,7 +78,10 @@ const restoreBackup: Command = {
     ...IDENTITY_OPTION,
     "without-revoked": {
       type: "boolean",
-      describe: "omit principals that were later revoked, or whose key, password, role or prefix changed",
+      default: true,
+      describe:
+        "omit principals that were later revoked, lost permissions, or got another key, password, role or prefix; " +
+        "--no-without-revoked restores their old access",
     },
     out: { type: "string", describe: "the snapshot file to write" },
     force: { type: "boolean", describe: "overwrite an existing file" },
@@ -223,9 +226,7 @@ async function restore(run: Run): Promise<Result> {
   const ageMs = Date.now() - Date.parse(at);
   const names = printable(revoked.join(", "));
   if (hasRevoked && revoked.length > 0)
-    run.terminal.err(
-      `warning: these access keys are valid again, although they were revoked or changed later: ${names}; --without-revoked omits them\n`,
-    );
+    warn(run, `these principals have their old access again, although it was revoked or changed later: ${names}`);
   return {
     kind: "backup_restore",
     json: {
@@ -242,7 +243,7 @@ async function restore(run: Run): Promise<Result> {
         ? "that time is ahead of this machine's clock\n"
         : `this state is ${showDuration(ageMs)} old\n`,
       !hasRevoked && revoked.length > 0
-        ? `omitted because they were revoked or changed later: ${names}\n`
+        ? `omitted because they were revoked or changed later: ${names}; --no-without-revoked restores their old access\n`
         : "",
       lacking > 0
         ? `principals whose last key is newer than this state: ${lacking}; create them again with kvadm key create\n`

@@ -59,7 +59,7 @@ export function restoreCases(t: Test, fixture: BackupFixture): void {
     t.match(await json("run --to @/rich"), { full_copy: null });
     await client.rotatePrincipal("rotated", { verifier: verifierOf(newToken("rotated")) });
     t.match(await json("run --to @/rich"), { full_copy: null });
-    const state = await restored(`@/rich --at ${time}`);
+    const state = await restored(`@/rich --at ${time} --no-without-revoked`);
     t.strictSame(state.hoursLeft, {
       [`lease ${leaseId}`]: 5,
       [`lease ${unused.leaseId}`]: 4,
@@ -73,7 +73,7 @@ export function restoreCases(t: Test, fixture: BackupFixture): void {
     );
     t.same([/created new/.test(state.audit), /revoked revoked/.test(state.audit)], [true, false]);
     t.match(state.result, { revived_principals: ["revoked", "rotated"] });
-    const without = await restored(`@/rich --at ${time} --without-revoked`);
+    const without = await restored(`@/rich --at ${time}`);
     t.strictSame(without.principals, ["kept", "new"]);
     t.match(without.result, { revoked_principals: ["revoked", "rotated"], lacking_principals: 1 });
     t.strictSame((await restored("@/rich")).principals, ["kept", "new", "rotated"]);
