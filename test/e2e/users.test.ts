@@ -161,6 +161,25 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
     t.match(stdout, /omitted .* changed later: ada;/);
   });
 
+  await t.test("a restore omits the users that have lost a permission, also through a role", async (t) => {
+    const create = (id: string) => kvadm(["key", "create", "--id", id, "--prefix", "a/", "--prefix", "b/"]);
+    for (const id of ["narrowed", "widened", "member"]) await create(id);
+    await admin.call("Auth.RoleAdd", { name: "payroll" });
+    const range = { key: Buffer.from("pay/"), rangeEnd: Buffer.from("pay0") };
+    await admin.call("Auth.RoleGrantPermission", { name: "payroll", perm: { permType: "READ", ...range } });
+    await admin.call("Auth.UserGrantRole", { user: "member", role: "payroll" });
+    await kvadm(["backup", "run", "--to", path("backup")]);
+    const at = new Date().toISOString();
+    await kvadm(["key", "update", "narrowed", "--prefix", "a/"]);
+    await kvadm(["key", "update", "widened", "--prefix", "a/", "--prefix", "b/", "--prefix", "c/"]);
+    await admin.call("Auth.RoleRevokePermission", { role: "payroll", ...range });
+    await kvadm(["backup", "run", "--to", path("backup")]);
+    const restore = ["backup", "restore", path("backup"), "--at", at, "--out", path("reduced"), "-o", "json"];
+    const { revoked_principals } = JSON.parse((await runProgram("kvadm", restore)).stdout);
+    t.strictSame(revoked_principals.sort(), ["member", "narrowed"]);
+    for (const id of ["narrowed", "widened", "member"]) await kvadm(["key", "revoke", id]);
+  });
+
   await t.test("a change that would leave other access in force is refused", async (t) => {
     const run = (line: string) => kvadm(line.split(" "));
     t.match(await run("key update ada --role none"), { status: 2, stderr: /etcd roles \(app\)/ });

@@ -17,6 +17,7 @@ import { looksRemote } from "../../../tools/backup/remote/rclone-settings.ts";
 import { withRemoteBackup } from "../../../tools/backup/remote/remote-backup.ts";
 import { lastComplete } from "../../../tools/backup/restore/contents.ts";
 import type { Selection } from "../../../tools/backup/restore/history-choice.ts";
+import { reducedPrincipals } from "../../../tools/backup/restore/reduced-principals.ts";
 import { ReplayedState } from "../../../tools/backup/restore/replayed-state.ts";
 import { planRestore, type RestorePlan } from "../../../tools/backup/restore/restore-plan.ts";
 import type { Run } from "../program/command.ts";
@@ -71,6 +72,8 @@ export interface Restoring {
   readonly interval?: KeyInterval;
   /** The running cluster into which kvcli restores, in hex. */
   readonly clusterId?: string;
+  /** Whether to look for principals that have lost permissions since. */
+  readonly comparesPermissions?: boolean;
   /** Chooses the point in time if there is no `--at`. Defaults to the latest. */
   readonly defaultMs?: (reading: Reading) => Promise<number | undefined>;
 }
@@ -99,6 +102,8 @@ export function readBackup<Result>(
 interface Restored {
   readonly state: ReplayedState;
   readonly plan: RestorePlan;
+  /** Empty without `comparesPermissions`. */
+  readonly reduced: readonly string[];
 }
 
 /**
@@ -106,7 +111,7 @@ interface Restored {
  * state. Its temporary files are already unlinked, so none are left behind when the process exits.
  */
 export async function restoredBackup(run: Run, restoring: Restoring): Promise<Restored> {
-  const { path, beside, defaultMs, clusterId, ...replaying } = restoring;
+  const { path, beside, defaultMs, clusterId, comparesPermissions, ...replaying } = restoring;
   const namedMs = timeOption(run.args)?.getTime();
   const identities = await identitiesOf(run);
   return withBackup(run, restoring, async (directory) => {
@@ -119,7 +124,14 @@ export async function restoredBackup(run: Run, restoring: Restoring): Promise<Re
       const state = await withScratch(beside, (scratch) =>
         ReplayedState.of(plan, { ...replaying, directory, identities, scratch }),
       );
-      return { state, plan };
+      if (!comparesPermissions) return { state, plan, reduced: [] };
+      const reduced = await withScratch(beside, (scratch) =>
+        reducedPrincipals(state, plan, { ...replaying, directory, identities, scratch }),
+      ).catch(async (error: unknown) => {
+        await state.close();
+        throw error;
+      });
+      return { state, plan, reduced };
     } catch (error) {
       // The address of a remote may contain credentials.
       const words = run.argv.map((word) => word.replace(path, () => directory.path));

@@ -7,7 +7,7 @@ import { hasRule } from "../../../core/base/cluster-version.ts";
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { TTL_MS_MIN } from "../../../core/base/limits.ts";
 import { keyTagOf, passwordTagOf } from "../../../core/kv/access/certified.ts";
-import { isPrincipalRow, principalsMeta } from "../../../core/kv/access/principals.ts";
+import { isPrincipalRow, Principals, principalsMeta } from "../../../core/kv/access/principals.ts";
 import { BRIEF_TTL_MS } from "../../../core/kv/expiries.ts";
 import type { KeyInterval, KeyRecord } from "../../../core/kv/key-record.ts";
 import { keyText, textBytes } from "../../../core/kv/key-text.ts";
@@ -44,10 +44,16 @@ export interface Replaying extends Reading {
   readonly interval?: KeyInterval;
 }
 
+interface Revocations {
+  readonly withoutRevoked?: boolean;
+  /** Principals that count as revoked because they have lost permissions. */
+  readonly reduced?: readonly string[];
+}
+
 /** A state as a snapshot. Read or write it before the state is closed. */
 export interface RestoredSnapshot extends RowSource {
   writeTo(sink: SeekableSink): Promise<SnapshotManifest>;
-  /** The principals that were revoked or had their key rotated after the restore point. */
+  /** The principals that were revoked, had their key rotated or lost permissions after the restore point. */
   readonly revoked: readonly string[];
   /** Whether the snapshot has them. */
   readonly hasRevoked: boolean;
@@ -120,6 +126,12 @@ export class ReplayedState {
     return this.#rows.count("keys");
   }
 
+  principals(): Principals {
+    return new Principals(
+      [...this.#table("principals")].flatMap(({ id, principal }) => (principal ? [{ id, principal }] : [])),
+    );
+  }
+
   /** Applies a checked file's changes up to a point in time. */
   apply(record: BackupRecord, atMs = Number.POSITIVE_INFINITY): Promise<void> {
     return withContent(record, this.#replaying, async (pieces) => {
@@ -160,10 +172,11 @@ export class ReplayedState {
   }
 
   /** Call it once, after the last change. */
-  async snapshot(plan: RestorePlan, { withoutRevoked = false } = {}): Promise<RestoredSnapshot> {
+  async snapshot(plan: RestorePlan, revocations: Revocations = {}): Promise<RestoredSnapshot> {
+    const { withoutRevoked = false, reduced = [] } = revocations;
     const { full, changes, newest } = plan;
     await this.#settleLeases();
-    const revoked = this.#principalsBesides(new Set(newest.principals));
+    const revoked = [...new Set([...this.#principalsBesides(new Set(newest.principals)), ...reduced])];
     const present = [...this.#table("principals")].filter(({ id }) => isPrincipalRow(id));
     const lacking = newest.principals.length - (present.length - revoked.length);
     // Without a side log, they may have been revoked before the restore point.

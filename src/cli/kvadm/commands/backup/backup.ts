@@ -208,13 +208,15 @@ async function restore(run: Run): Promise<Result> {
     run,
     "no snapshot was written",
     async (job) => {
-      const { state, plan } = await restoredBackup(run, {
+      const { state, plan, reduced } = await restoredBackup(run, {
         path: run.args.text("directory"),
         beside: file,
+        comparesPermissions: true,
         job,
       });
       try {
-        const snapshot = await state.snapshot(plan, { withoutRevoked: run.args.flag("without-revoked") });
+        const withoutRevoked = run.args.flag("without-revoked");
+        const snapshot = await state.snapshot(plan, { withoutRevoked, reduced });
         const manifest = await snapshot.writeTo(await WholeFile.create(file, mayReplace));
         return { ...snapshot, manifest, at: new Date(restorePointMsOf(plan)).toISOString() };
       } finally {
@@ -226,7 +228,10 @@ async function restore(run: Run): Promise<Result> {
   const ageMs = Date.now() - Date.parse(at);
   const names = printable(revoked.join(", "));
   if (hasRevoked && revoked.length > 0)
-    warn(run, `these principals have their old access again, although it was revoked or changed later: ${names}`);
+    warn(
+      run,
+      `these principals have their old access again, although it was revoked or changed later: ${names}`,
+    );
   return {
     kind: "backup_restore",
     json: {
