@@ -28,7 +28,7 @@ import {
 } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
-import { print } from "../../../shared/program/output.ts";
+import { warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { ProgressLine } from "../../../shared/terminal/progress-line.ts";
@@ -50,7 +50,8 @@ export const checkCommand: Command = {
   details:
     "Members verify their rows and pages one at a time. Their state hashes are then compared at the same " +
     "slot in each group. Exits with code 1 if they differ. A member exits if it finds corruption, so it is not verified " +
-    "while the cluster has lost the redundancy to do without it. That causes a warning, and its hash is still compared.",
+    "while the cluster has lost the redundancy to do without it. Its hash is still compared. " +
+    "Exits with code 7 unless every member was verified.",
   options: { force: { type: "boolean", describe: "also verify members that are not safe to stop" } },
   examples: [
     ["$0 check", "one line per member: slot, hash, keys, result"],
@@ -98,9 +99,10 @@ function check(run: Run): Promise<Result> {
     for (const group of poll === undefined ? [] : groupsInUse(poll))
       others.push(await compare(run, await askGroup(client, group, members, timeoutOf(run)), turns));
     if (poll !== undefined || !isSharded(members)) return resultOf(home, others);
-    print(run, {
-      note: "kvadm: only the root group was checked, because the other groups are unavailable while it has no leader\n",
-    });
+    warn(
+      run,
+      "only the root group was checked, because the other groups are unavailable while it has no leader",
+    );
     return resultOf({ ...home, isComplete: false }, []);
   });
 }
@@ -113,10 +115,15 @@ async function compare(run: Run, group: AskedGroup, turns: Turns): Promise<Check
   const comparison = compareStates(hashed);
   const unverified = asked.filter(({ answer }) => answer?.isUnverified);
   for (const { member } of unverified)
-    print(run, {
-      note: `kvadm: ${member.name} could not verify its pages of ${groupName(group.id)}; see its log. Fix the cause and check again\n`,
-    });
-  const isComplete = comparison.isComplete && unverified.length === 0 && turns.heldBy === undefined;
+    warn(
+      run,
+      `${member.name} could not verify its pages of ${groupName(group.id)}; see its log. Fix the cause and check again`,
+    );
+  const isVerified =
+    unverified.length === 0 &&
+    turns.heldBy === undefined &&
+    !members.some(({ name }) => turns.skipped.has(name));
+  const isComplete = comparison.isComplete && isVerified;
   return { ...comparison, isComplete, id: group.id, asked };
 }
 
@@ -131,7 +138,7 @@ async function scrub(run: Run, { id, operator, members }: AskedGroup, turns: Tur
   const silent = new Set<string>();
   for (const member of members) {
     const { name, address, status } = member;
-    const note = (text: string): void => print(run, { note: `kvadm: ${name} ${text}\n` });
+    const note = (text: string): void => warn(run, `${name} ${text}`);
     if (status === undefined || turns.skipped.has(name)) continue;
     if (turns.heldBy !== undefined) {
       note(

@@ -75,12 +75,16 @@ t.test("members that end while they verify do so one after another", async (t) =
   await until("all are checked", async () => (await runAt(cluster, KVADM, ["check"])).status === 0);
 });
 
-t.test("members that are not safe to verify cause only a warning if all hashes agree", async (t) => {
+t.test("members that are not safe to verify leave the question open, even if all hashes agree", async (t) => {
   const journal = join(cluster.list()[0]?.dir ?? "", "log/journal");
   renameSync(journal, `${journal}.moved`);
-  const result = await kvadm("check");
+  const result = await kvadm("check", "-o", "json");
   renameSync(`${journal}.moved`, journal);
-  t.match(result, { status: 0, stderr: /n1 was not verified.*\n.*n2 was not verified.*n1 has lost files/ });
+  t.match(result, {
+    status: 7,
+    stdout: /"equal":false,"differs":false/,
+    stderr: /n1 was not verified.*\n.*n2 was not verified.*n1 has lost files/,
+  });
 });
 
 t.test("a member that does not answer leaves the question open", async (t) => {
