@@ -66,7 +66,8 @@ export class MigratingStore {
     const node = keyFile
       ? [`--node-file=${dirname(keyFile)}/n1.node`]
       : [`--cluster=${dir}/cluster.yaml`, "--node=n1"];
-    await run([...KVADM, "snapshot", "restore", file, ...node, `--data-dir=${dir}/n1`]);
+    const hash = source === "member" ? ["--skip-hash-check"] : [];
+    await run([...KVADM, "snapshot", "restore", file, ...hash, ...node, `--data-dir=${dir}/n1`]);
     this.kvd.start("n1");
     this.client = this.#connect(this.kvd.etcdUrls());
     await until(

@@ -4,7 +4,6 @@ import { TTL_MS_MAX } from "../../../core/base/limits.ts";
 import { ROOT } from "../../../core/kv/access/principal.ts";
 import { leaseIdsOf, showEtcdLeaseId, wideIdOf } from "../../../core/kv/lease-id.ts";
 import type { Lease, PrincipalRow } from "../../../core/kv/state.ts";
-import { FIRST_ADMIN } from "../../../node/settings/cluster-secrets.ts";
 import { damaged, SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file.ts";
 import { type AuthStore, rowsOfAuthStore } from "../../../system/etcd-protocol/auth-store.ts";
 import type { StoredLease } from "../../../system/etcd-protocol/messages.generated.ts";
@@ -92,16 +91,6 @@ export function firstAdminConflict({ users }: AuthStore, id: string): string | u
     `kvadm cluster new names its own admin "${id}", and etcd's user of that name would get all permissions; ` +
     "create the node files with kvadm move plan, which chooses another name, or rename the user in etcd"
   );
-}
-
-/** Warnings for a manual restore. `kvadm move` handles these cases automatically. */
-export function noteRisks({ file, auth }: EtcdStore, job: Job): void {
-  const conflict = firstAdminConflict(auth, FIRST_ADMIN);
-  if (conflict !== undefined) job.onNote(conflict);
-  for (const alarm of corruptionsIn(file))
-    job.onNote(
-      `${alarm}; do not use that member's file (etcdctl member list and endpoint hashkv --cluster identify it)`,
-    );
 }
 
 function noteEmptyPermissions(auth: AuthStore, job: Job): void {

@@ -29,7 +29,7 @@ import type { EtcdStore } from "../../../../tools/migration/snapshot/etcd-store.
 import { stateFromEtcd } from "../../../../tools/migration/snapshot/etcd-to-kvd.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { print } from "../../../shared/program/output.ts";
+import { print, warn } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { inNodeDirectory } from "../../../shared/settings/denied-file.ts";
 import { isMissing, ownLog } from "../../../shared/settings/existing-node.ts";
@@ -37,12 +37,8 @@ import { type NewNode, NODE_OPTIONS, newNodeOf } from "../../../shared/settings/
 import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { readSnapshotFile } from "../../../shared/syntax/snapshot-input.ts";
 import { ADMIN_KEY_OPTION, accessReport, installedAdmin } from "../../recovery/restored-access.ts";
-import { etcdStoreResult, withEtcdStore } from "./etcd-snapshot.ts";
+import { demandIntact, ETCD_FILE_OPTIONS, etcdStoreResult, withEtcdStore } from "./etcd-snapshot.ts";
 import { saveSnapshot } from "./snapshot-save.ts";
-
-const NO_HASH =
-  "kvadm: warning: the file has no hash, so corrupted values cannot be detected. That is normal for a member's own file; " +
-  "if etcdctl snapshot save wrote this one, it is truncated, so prefer another copy\n";
 
 const FILE = {
   file: {
@@ -71,6 +67,7 @@ const verifySnapshot: Command = {
   describe: "verify the integrity of a snapshot",
   details: "Checks every chunk, every record and the overall hash.",
   positionals: FILE,
+  options: ETCD_FILE_OPTIONS,
   examples: [
     ["$0 snapshot verify kvd.snap", "exit code 7 if it is damaged"],
     ["$0 snapshot verify etcd.db", "also report data that exceeds kvd's limits, with exit code 5"],
@@ -88,6 +85,7 @@ const restoreSnapshot: Command = {
   options: {
     ...NODE_OPTIONS,
     ...ADMIN_KEY_OPTION,
+    ...ETCD_FILE_OPTIONS,
     ...ifMissingOption("the directory holds this node, restored from this snapshot"),
     "after-loss": {
       type: "boolean",
@@ -129,6 +127,7 @@ function verify(run: Run): Promise<Result> {
       return resultOf("snapshot_verify", source, { rows });
     },
     async etcd(store) {
+      demandIntact(run, store);
       store.census.demandFit();
       return etcdStoreResult("snapshot_verify", store);
     },
@@ -178,11 +177,11 @@ function contentOfKvd({ identity }: NewNode, source: SnapshotSource): Content {
 }
 
 function contentOfEtcd(run: Run, node: NewNode, store: EtcdStore): Content {
+  demandIntact(run, store);
   const [{ genesis }, crypto] = [node.identity, new SystemCrypto()];
   const users = () => usersOfEtcd(store.principals);
   const admin = mustCreate(run, node) ? installedAdmin(run, node, users()) : undefined;
   const state = stateFromEtcd(store, genesis, crypto, admin?.id);
-  if (!store.hasHash) print(run, { note: NO_HASH });
   if (node.keys !== undefined && !store.auth.isEnabled) print(run, { note: TRUST_NOTE });
   if (!run.args.flag("after-loss")) return { state, snapshot: { hash: store.hash }, users };
   // Nodes restored with and without this option must not form one cluster.
@@ -212,7 +211,7 @@ async function createNode(run: Run, node: NewNode, content: Content): Promise<Re
     else await ownLog({ ...node, directory: path, identity: restored });
   });
   const access = changed ? accessReport(run, node, users()) : undefined;
-  if (access?.warning) print(run, { note: `kvadm: warning: ${access.warning}\n` });
+  if (access?.warning) warn(run, access.warning);
   const { keyCount, revision, mustSkip } = initialState.mark.machine;
   const advice = [
     "all keys are in the root group; once the cluster is running, shard them again:",

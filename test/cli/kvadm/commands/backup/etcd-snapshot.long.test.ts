@@ -113,7 +113,7 @@ t.test("no user is dropped or replaced in silence", async (t) => {
   });
   t.match(await run("restore", file), {
     status: 5,
-    stderr: /names its own admin "admin".*'#1': a user name must/s,
+    stderr: /'#1': a user name must/,
     made: "nothing",
   });
 });
@@ -165,12 +165,25 @@ t.test("gzip and zip are read, and other packings are named", async (t) => {
     t.match(await run("restore", content), { status: 7, stderr, made: "nothing" });
 });
 
-t.test("a restore says that it had no hash to check", async (t) => {
-  const whole = await snapshotOf({ meta: [], key: [put(2, "a")] });
-  t.match(await run("restore", whole.subarray(0, -32)), {
-    status: 0,
-    stderr: /warning: the file has no hash/,
-  });
+t.test("a file without a hash, or with a CORRUPT alarm, is accepted only on request", async (t) => {
+  const withAlarm = (alarm: "CORRUPT" | "NOSPACE") =>
+    snapshotOf({
+      meta: [],
+      key: [put(2, "a")],
+      alarm: [newRow(Buffer.from(encode("AlarmMember", { memberID: 10n, alarm })), Buffer.alloc(0))],
+    });
+  const intact = await withAlarm("NOSPACE");
+  t.match(await run("restore", intact), { status: 0, stderr: /^$/ });
+  for (const [content, stderr, option] of [
+    [intact.subarray(0, -32), /has no hash.*--skip-hash-check/, "--skip-hash-check"],
+    [await withAlarm("CORRUPT"), /CORRUPT alarm for the member a,/, "--ignore-corrupt-alarm"],
+  ] as const) {
+    t.match(await run("inspect", content), { status: 0 });
+    for (const command of ["verify", "restore"]) {
+      t.match(await run(command, content), { status: 7, stderr, made: "nothing" });
+      t.match(await run(command, content, option), { status: 0, stderr: /^$/ });
+    }
+  }
 });
 
 t.test("a later format of bbolt is refused with another way to move", async (t) => {
