@@ -64,7 +64,11 @@ t.test(
     await backUp("rescue.key");
 
     await kvadm(`cluster new ${members} --out @/fresh`);
-    t.match(await replaceNodes("fresh"), {
+    t.match(await run("snapshot restore @/kvd.snap --node-file @/fresh/n1.node --data-dir @/undecided"), {
+      status: 8,
+      stderr: /would replace the snapshot's user admin.*--admin-key install/,
+    });
+    t.match(await replaceNodes("fresh", " --admin-key install"), {
       stdout: /\nadmins: admin \(with the key of these node files.*\), admin-2, ops\n/,
       stderr: /replaces the snapshot's user admin/,
     });

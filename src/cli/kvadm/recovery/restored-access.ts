@@ -63,6 +63,7 @@ export function accessReport(run: Run, node: NewNode, users: SnapshotUsers): Acc
 function outcomeOf({ args }: Run, admin: FirstAdmin, users: SnapshotUsers): KeyOutcome {
   const choice = KEY_CHOICES.find((one) => one === args.optionalText("admin-key"));
   const outcome = keyOutcomeOf(admin, users, choice);
+  if (outcome === "installed" && choice === undefined) refusePromotion(admin, users);
   if (outcome !== undefined) return outcome;
   const admins = adminsIn(users.principals);
   const message =
@@ -75,6 +76,17 @@ function outcomeOf({ args }: Run, admin: FirstAdmin, users: SnapshotUsers): KeyO
         `  --admin-key install   if your key is the current one; any other key of ${admin.id} stops working\n` +
         `  --admin-key withhold  if it is outdated; only the snapshot's keys work (admins: ${admins.join(", ")})`;
   throw new ProgramError(message, { reason: "unsafe", code: "admin_key_undecided", details: { admins } });
+}
+
+/** etcd's snapshots have no manifest. Their conversion refuses such a user, whatever the operator has chosen. */
+function refusePromotion({ id }: FirstAdmin, { principals, manifest }: SnapshotUsers): void {
+  const namesake = principals.get(id);
+  if (manifest === undefined || namesake === undefined || isUnrestricted(namesake)) return;
+  throw new ProgramError(
+    `nothing was restored: the new admin would replace the snapshot's user ${id}, which is not an admin. ` +
+      "Repeat on every node with --admin-key install to replace it, or with --admin-key withhold to keep it",
+    { reason: "unsafe", code: "admin_key_undecided", details: { admins: adminsIn(principals) } },
+  );
 }
 
 function firstAdminOf({ keys, keyOrigin, identity }: NewNode): FirstAdmin | undefined {
