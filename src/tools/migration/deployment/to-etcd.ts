@@ -62,7 +62,7 @@ interface BackOptions {
   /** etcdutl, if it is not on the PATH. */
   readonly tool: string | undefined;
   readonly isDryRun: boolean;
-  /** Continue even if etcd would admit a client that kvd rejects. */
+  /** Continue even if etcd would admit a client that kvd rejects, or would exceed its quota. */
   readonly force: boolean;
 }
 
@@ -295,7 +295,7 @@ async function rehearse(
     const reasons = await saveChecked(migration, journal, sink).finally(() => sink.abandon());
     await restore(migration, { member: trial, members: [trial] }, { restorer, path });
     const pauseMs = performance.now() - startMs;
-    await warnOfQuota(migration, member, statSync(path).size);
+    reasons.push(...(await quotaProblems(migration, member, statSync(path).size)));
     const ofFailure = (error: unknown) =>
       force && error instanceof ProgramError ? [error.message] : Promise.reject(error);
     reasons.push(...(await differencesFromEtcd(migration, trial, restorer).catch(ofFailure)));
@@ -305,13 +305,13 @@ async function rehearse(
 }
 
 /** kvd's quota is larger than etcd's, or absent, so the data may have outgrown etcd. */
-async function warnOfQuota(migration: Migration, member: PlannedMember, bytes: number): Promise<void> {
+async function quotaProblems(migration: Migration, member: PlannedMember, bytes: number): Promise<string[]> {
   const quotaBytes = quotaBytesOf((await ownEtcd(migration, member, "back to etcd")).flags);
-  if (bytes < QUOTA_SHARE_MAX * quotaBytes) return;
-  migration.say(
-    `warning: etcd's database will take ${formatBytes(bytes)}, and etcd refuses writes above ${formatBytes(quotaBytes)}: ` +
-      "raise its --quota-backend-bytes before you start it",
-  );
+  if (bytes < QUOTA_SHARE_MAX * quotaBytes) return [];
+  return [
+    `etcd's database will take ${formatBytes(bytes)}, and etcd refuses writes above ${formatBytes(quotaBytes)}: ` +
+      "raise its --quota-backend-bytes, and specify that configuration with --etcd-config",
+  ];
 }
 
 /** Saves the cluster, and returns the ways in which etcd would admit a client that kvd rejects. */

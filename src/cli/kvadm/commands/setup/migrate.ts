@@ -125,7 +125,10 @@ const backCommand: Command = {
   options: {
     ...MACHINE_OPTIONS,
     etcdutl: { type: "string", describe: "the path to etcdutl [found in PATH]" },
-    force: { type: "boolean", describe: "roll back even if etcd would treat a client differently" },
+    force: {
+      type: "boolean",
+      describe: "roll back even if etcd would treat a client differently, or its quota is too small",
+    },
   },
   examples: [["$0 move back prod", "then start etcd on every machine"]],
   run: toEtcd,

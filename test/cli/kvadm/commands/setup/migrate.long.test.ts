@@ -229,7 +229,7 @@ t.test("an abort detects a new user in an unencrypted cluster", { skip, timeout:
 });
 
 t.test(
-  "an abort keeps a late write, and a rollback warns of etcd's quota",
+  "an abort keeps a late write, and a rollback above etcd's quota is refused",
   { skip, timeout: 900_000 },
   async (t) => {
     const dir = mkdtempSync(join(tmpdir(), "kvd-move-"));
@@ -254,10 +254,9 @@ t.test(
     await t.rejects(abortMigration(migration, false), { code: "would_lose_writes" });
     const read = () => client.call("KV.Range", { key, countOnly: true }).catch(() => undefined);
     t.equal((await until("kvd serves again", read, WAIT_MS)).count, 1);
-    t.match(await kvadm("back", plan, `--dir=${home}`, "--dry-run"), {
-      status: 0,
-      stderr: /warning: .* raise its --quota-backend-bytes/,
-    });
+    const dryRun = (...more: string[]) => kvadm("back", plan, `--dir=${home}`, "--dry-run", ...more);
+    t.match(await dryRun(), { status: 8, stderr: /raise its --quota-backend-bytes.*--force/s });
+    t.match(await dryRun("--force"), { status: 0, stderr: /warning: .* raise its --quota-backend-bytes/ });
     const { header } = await client.call("KV.DeleteRange", { key: Buffer.from("missing") });
     await services.stopBackup().then(services.stopNode);
     const status = { applied: slot(1), revision: header?.revision ?? 0 };
