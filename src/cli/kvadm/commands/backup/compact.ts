@@ -8,7 +8,7 @@ import { leaderOf } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { ExitCode } from "../../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
-import { print, printResult } from "../../../shared/program/output.ts";
+import { printResult, warn } from "../../../shared/program/output.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { askNamedGroup } from "../../shards/group-option.ts";
 import { compactFiles } from "./compact-files.ts";
@@ -31,7 +31,7 @@ export const compactCommand: Command = {
     },
     force: {
       type: "boolean",
-      describe: "with --history: also discard changes that a backup has not saved yet",
+      describe: "with --history or --reset-time: also discard changes that a backup has not saved yet",
     },
     "reset-time": {
       type: "boolean",
@@ -61,7 +61,8 @@ async function compact(run: Run): Promise<ExitCode> {
   const isReset = run.args.flag("reset-time");
   if (isReset && (history ?? keep) !== undefined)
     throw usageError("--reset-time cannot be used with --history or --keep");
-  if (run.args.flag("force") && history === undefined) throw usageError("--force requires --history");
+  if (run.args.flag("force") && history === undefined && !isReset)
+    throw usageError("--force requires --history or --reset-time");
   return withClient(run, async (client) => {
     const groups = await groupsOf(run, client);
     if (isReset) return resetTime(run, groups);
@@ -97,10 +98,18 @@ async function resetTime(run: Run, groups: readonly AskedGroup[]): Promise<ExitC
       async (group) => (await savedRevision(group)) < (leaderOf(group.members)?.status?.revision ?? 0),
     ),
   );
-  if (unsaved.includes(true))
-    print(run, {
-      note: "warning: a reset discards changes that a backup has not saved yet, and leaves a gap in it\n",
-    });
+  if (unsaved.includes(true)) {
+    const loss = "a reset discards changes that a backup has not saved yet, and leaves a gap in it";
+    if (!run.args.flag("force"))
+      throw new ProgramError(
+        `nothing was changed: ${loss}; pause writes and run the backup, or add --force`,
+        {
+          reason: "unsafe",
+          code: "unsaved_changes",
+        },
+      );
+    warn(run, loss);
+  }
   if (!isDry) for (const { operator } of groups) await operator.resetTime();
   const is = isDry ? "would be" : "is";
   printResult(run, {

@@ -101,8 +101,9 @@ t.test(
     await own.operator.markSideLog();
     await own.put("key", "unsaved");
     const stderr = /^warning: .* a backup has not saved yet, and leaves a gap/;
-    t.match(await reset("--dry-run"), { status: 0, stderr });
-    t.match(await reset(), { status: 0, stdout: /is set back by 277h/, stderr });
+    t.match(await reset(), { status: 8, stderr: /has not saved yet.*--force/ });
+    t.match(await reset("--dry-run", "--force"), { status: 0, stderr });
+    t.match(await reset("--force"), { status: 0, stdout: /is set back by 277h/, stderr });
     t.match(await reset(), { status: 1 }, "a second reset discards nothing");
     const { revision } = await own.put("key", "right");
     t.match(await own.revisionAt(new Date()), { revision });
