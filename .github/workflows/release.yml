@@ -54,7 +54,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: |
-          helm lint --strict conf/helm
+          helm lint --strict conf/helm --set backup.enabled=false
           helm package conf/helm
           mv "kvd-${GITHUB_REF_NAME#v}.tgz" "kvd-${GITHUB_REF_NAME#v}-chart.tgz"
       - uses: actions/upload-artifact@v4

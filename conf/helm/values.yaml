@@ -52,7 +52,8 @@ persistence:
 
 # A continuous off-site backup.
 backup:
-  enabled: false
+  # Required: true or false. Without a backup, the data does not survive the loss of the volumes.
+  enabled: null
   # An rclone remote, as NAME:PATH.
   remote: ""
   # A Secret with the rclone.conf that defines the remote.

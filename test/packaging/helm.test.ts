@@ -19,8 +19,13 @@ const OPTIONS = [
 
 const yamlIn = (path: string) => parse(readFileSync(join(REPOSITORY, path), "utf8"));
 const helm = (...words: readonly string[]) => spawnSync("helm", words, { encoding: "utf8" });
+const flagsFor = (values: string) => [
+  "--kube-version=1.30.0",
+  "--set=backup.enabled=false",
+  `--set=${values}`,
+];
 const template = (values: string, release = "kvd") =>
-  helm("template", release, CHART, "--namespace=store", "--kube-version=1.30.0", `--set=${values}`);
+  helm("template", release, CHART, "--namespace=store", ...flagsFor(values));
 
 function rendered(values = "", release = "kvd") {
   const { status, stdout, stderr } = template(values, release);
@@ -45,7 +50,7 @@ t.test(
   NEEDS_HELM,
   async (t) => {
     for (const values of ["", OPTIONS, "tls.existingSecret=own,image.repository=example.test:5000/kvd"]) {
-      t.has(helm("lint", "--strict", CHART, "--kube-version=1.30.0", `--set=${values}`), { status: 0 });
+      t.has(helm("lint", "--strict", CHART, ...flagsFor(values)), { status: 0 });
       t.strictSame(rendered(values), rendered(values));
       t.notMatch(template(values).stdout, /^kind: Secret|helm\.sh\/hook/m);
     }
@@ -188,6 +193,13 @@ t.test("values set the resources of every container", NEEDS_HELM, async (t) => {
 t.test("the longest release name gives valid names", NEEDS_HELM, async (t) => {
   const names = rendered(OPTIONS, "a".repeat(53)).map(({ metadata }) => metadata.name);
   t.equal(Math.max(...names.map(({ length }) => length)), 52);
+});
+
+t.test("the user must state whether there is a backup", NEEDS_HELM, async (t) => {
+  t.match(helm("template", "kvd", CHART, "--kube-version=1.30.0"), {
+    status: 1,
+    stderr: /backup\.enabled=false to run without a backup/,
+  });
 });
 
 t.test("the schema refuses mistakes", NEEDS_HELM, async (t) => {

@@ -1,3 +1,6 @@
+{{- if not (kindIs "bool" .Values.backup.enabled) }}
+{{- fail "set backup.enabled=true with backup.remote, backup.existingSecret and backup.encryptTo, or backup.enabled=false to run without a backup" }}
+{{- end }}
 {{- if .Values.backup.enabled }}
 {{- $backup := list . "backup" -}}
 # Not a sidecar, because a failing backup would then take the members out of the Service.

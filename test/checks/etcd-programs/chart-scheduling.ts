@@ -12,14 +12,14 @@ export async function checkChartScheduling(site: Site): Promise<void> {
     "the volumes are available",
     async () => !(await cluster.run("kubectl get pv")).includes("Pending"),
   );
-  await cluster.run(`helm install kvd ${CHART}`);
+  await cluster.run(`helm install kvd ${CHART} --set=backup.enabled=false`);
   await expectSpread(cluster, "an installation without zones", 3);
   for (const [nodes, zone] of [
     ["large", "a"],
     ["small1 small2", "b"],
   ]) {
     await cluster.run(`kubectl label node ${nodes} topology.kubernetes.io/zone=${zone}
-      helm uninstall kvd; kubectl delete pods --all --force; kubectl delete pvc --all; helm install kvd ${CHART}`);
+      helm uninstall kvd; kubectl delete pods --all --force; kubectl delete pvc --all; helm install kvd ${CHART} --set=backup.enabled=false`);
     await expectSpread(cluster, `an installation with ${nodes} in zone ${zone}`, 3);
   }
   await changeNodes(cluster);

@@ -100,7 +100,7 @@ async function withPreviousRelease(
   const previous = await builtCheckout(process.env["CHART_FROM"] ?? "previous");
   const kubelet = new ProcessKubelet(cluster, previous);
   for (const name of ["n1", "n2", "n3"]) await cluster.addNode(name);
-  await cluster.run(`helm install kvd ${previous}/conf/helm --set=${values}`);
+  await cluster.run(`helm install kvd ${previous}/conf/helm --set=backup.enabled=false --set=${values}`);
   await alongside(
     (signal) => kubelet.run(signal),
     async () => {
