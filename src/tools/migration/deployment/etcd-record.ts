@@ -86,7 +86,7 @@ export async function keepRecord(
 
 /** For a stopped etcd. `saved` is its file or unit, which may explain a restart. Rejects with a ProgramError. */
 export async function demandLastProcess(
-  { plan, say }: Migration,
+  { plan, job }: Migration,
   { member, saved }: { readonly member: PlannedMember; readonly saved: string | undefined },
   wasWatched: boolean,
 ): Promise<void> {
@@ -122,8 +122,8 @@ export async function demandLastProcess(
   ];
   const origin =
     record === undefined ? (saved ?? "the plan") : "that time, or of a file that has changed since";
-  say(
-    `warning: ${facts.filter(Boolean).join(", and ")}\n` +
+  job.onNote(
+    `${facts.filter(Boolean).join(", and ")}\n` +
       `kvd uses the data in '${member.data_dir}', and the flags of ${origin}; ` +
       `if etcd last ran with different ones, writes or client authentication settings are lost: in that case, run kvadm move abort, ${remedy}`,
   );

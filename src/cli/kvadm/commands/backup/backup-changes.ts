@@ -2,7 +2,7 @@ import { printable } from "../../../../system/text/key-text.ts";
 import { contentsOf, showSpan, showUncertainty } from "../../../../tools/backup/restore/contents.ts";
 import { authorName, talliesOf } from "../../../../tools/backup/restore/tallies.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
-import { print, tableText } from "../../../shared/program/output.ts";
+import { tableText, warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import {
   BACKUP_POSITIONAL,
@@ -53,7 +53,7 @@ async function changes(run: Run): Promise<Result> {
   const uncertainties = contents.uncertainties.filter(
     ({ fromMs, untilMs }) => fromMs < filter.untilMs && untilMs > filter.sinceMs,
   );
-  for (const uncertainty of uncertainties) print(run, { note: `kvadm: ${showUncertainty(uncertainty)}\n` });
+  for (const uncertainty of uncertainties) warn(run, showUncertainty(uncertainty));
   const spans = contents.spans.filter(({ fromMs, untilMs }) => fromMs < untilMs);
   return {
     kind: "backup_changes",

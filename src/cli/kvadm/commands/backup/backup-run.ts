@@ -230,7 +230,7 @@ async function saveLastCycle(run: Run, cycles: Cycles, { job, writer, uploads }:
   const limit = new AbortController();
   const { signal } = limit;
   const timer = new SystemTimers().after(LAST_CYCLE_MS, () => limit.abort());
-  const warn =
+  const report =
     (what: string) =>
     (error: unknown): undefined => {
       if (!(error instanceof Error)) throw error;
@@ -239,9 +239,9 @@ async function saveLastCycle(run: Run, cycles: Cycles, { job, writer, uploads }:
   try {
     const cycle = await cycles
       .finish({ ...job, signal })
-      .catch(warn("the changes since the last incremental backup are not saved"));
+      .catch(report("the changes since the last incremental backup are not saved"));
     if (cycle !== undefined) printResult(run, resultOf(writer.path, cycle));
-    await uploads?.once({ ...job, signal }).catch(warn("the last upload did not finish"));
+    await uploads?.once({ ...job, signal }).catch(report("the last upload did not finish"));
   } finally {
     timer.cancel();
   }
@@ -319,8 +319,7 @@ async function follow(run: Run, cycles: Cycles, everyMs: number, context: RunCon
       isFailing = false;
     } catch (error) {
       if (job.signal.aborted || !isOutage(error)) throw error;
-      if (!isFailing)
-        print(run, { note: `kvadm: the backup is waiting for the cluster: ${hintedMessage(error)}\n` });
+      if (!isFailing) job.onNote(`the backup is waiting for the cluster: ${hintedMessage(error)}`);
       isFailing = true;
     }
   }

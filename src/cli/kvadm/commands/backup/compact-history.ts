@@ -7,7 +7,7 @@ import { HOLD_MS } from "../../../../core/kv/backup-holds.ts";
 import { type AskedGroup, groupName } from "../../../../tools/monitor/group-poll.ts";
 import { leaderOf, type PolledMember } from "../../../../tools/monitor/poll.ts";
 import type { Run } from "../../../shared/program/command.ts";
-import { print, printResult } from "../../../shared/program/output.ts";
+import { print, printResult, warn } from "../../../shared/program/output.ts";
 
 const AGE_MS_MAX = 24 * 3_600_000;
 /** The `--history` value that discards all history. */
@@ -76,9 +76,10 @@ export async function compactHistory(run: Run, asked: readonly AskedGroup[], tex
   });
   const unsaved = all.reduce((sum, { json }) => sum + json.unsaved_revisions, 0);
   if (unsaved > 0 && run.args.flag("force"))
-    print(run, {
-      note: `warning: --force discards ${revisionsText(unsaved)} that a backup may not have saved. This leaves a gap in that backup and triggers a new full backup\n`,
-    });
+    warn(
+      run,
+      `--force discards ${revisionsText(unsaved)} that a backup may not have saved. This leaves a gap in that backup and triggers a new full backup`,
+    );
 }
 
 async function forget(run: Run, group: AskedGroup, revision: number) {

@@ -31,7 +31,7 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import type { ExitCode } from "../../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { runJob } from "../../../shared/program/job.ts";
-import { printResult } from "../../../shared/program/output.ts";
+import { printResult, warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { refuseRemote } from "../../../shared/syntax/backup-options.ts";
 import { groupFields, groupLines, recoveryFields, recoveryLines } from "../../recovery/recovery-lines.ts";
@@ -75,9 +75,7 @@ async function recover(run: Run): Promise<Result | ExitCode> {
     const [best] = plan.paths;
     if (best === undefined) throw nothingLeft(plan);
     for (const { name } of survivors.filter(({ log }) => log.loss === LOG_LOSS))
-      run.terminal.err(
-        `kvadm: warning: ${name} ${LOG_LOSS}, so writes that it had not yet flushed to its state may be missing\n`,
-      );
+      warn(run, `${name} ${LOG_LOSS}, so writes that it had not yet flushed to its state may be missing`);
     if (replicas.length > 0 || hasMap(plan, best)) return await recoverSharded(run, plan, replicas);
     if (isDryRun || file === undefined) {
       printResult(run, resultOf(recoveryOf(plan, best), undefined));
@@ -115,9 +113,7 @@ function recoverSharded(
       const joined = await joinedSnapshot(groups.parts, scratch, job);
       await writeSnapshot(joined, await WholeFile.create(file, run.args.flag("force")), job);
       for (const gap of groups.parts.cover.gaps)
-        run.terminal.err(
-          `kvadm: the snapshot lacks ${showScope(gap)}, which could not be found in these directories\n`,
-        );
+        warn(run, `the snapshot lacks ${showScope(gap)}, which could not be found in these directories`);
       return resultOf(groups.home, { file, manifest: joined.manifest }, groups);
     }),
   );

@@ -12,7 +12,7 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { hintedMessage } from "../../../shared/program/hints.ts";
 import { runJob } from "../../../shared/program/job.ts";
-import { print } from "../../../shared/program/output.ts";
+import { print, warn } from "../../../shared/program/output.ts";
 import type { Result, Text } from "../../../shared/program/result.ts";
 import { namedTimeoutOf } from "../../../shared/session/session.ts";
 import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
@@ -318,6 +318,7 @@ async function toKvd(run: Run): Promise<Result> {
 async function abort(run: Run): Promise<Result> {
   const { abortMigration } = await import("../../../../tools/migration/deployment/abort.ts");
   const [aborted] = await onMachine(run, (migration) => abortMigration(migration, run.args.flag("force")));
+  if (aborted.outcome === "given_up" && aborted.lost !== undefined) warn(run, aborted.lost);
   return { kind: "move_abort", json: { ...aborted }, text: abortText(aborted) };
 }
 
@@ -329,9 +330,7 @@ function abortText(aborted: Aborted): Text {
       : ["no migration is in progress here\n", next];
   const { lost, kept } = aborted;
   return [
-    lost === undefined
-      ? "the migration was aborted here, and no write is lost\n"
-      : { note: `warning: ${lost}\n` },
+    lost === undefined ? "the migration was aborted here, and no write is lost\n" : "",
     kept === undefined ? "" : `kvd's data was moved to ${kept}\n`,
     next,
   ];
