@@ -57,7 +57,7 @@ type PointInTimeHint =
   | "earlier"
   | "last"
   | "generation";
-type SourceHint = "backup" | "scope" | "endpoints" | "etcdTls" | "etcdLogin" | "wrongLogin";
+type SourceHint = "backup" | "scope" | "endpoints" | "etcdTls" | "etcdLogin" | "wrongLogin" | "noQuorum";
 type FileHint = "identity" | "authority" | "replace";
 type ImportHint =
   | "notJson"

@@ -15,6 +15,7 @@ const ENDINGS: Readonly<Record<Hint, string>> = {
   etcdTls: ", and whether it needs --cacert, --cert and --key",
   etcdLogin: ", with --user and --password",
   wrongLogin: "; check --user and --password",
+  noQuorum: "; without a quorum, kvadm snapshot save --allow-stale saves what one node has",
   identity: " with --identity",
   authority: ", or specify another CA with --ca",
   replace: ", or replace it with --force",

@@ -3,7 +3,7 @@ import { KvdError } from "../../../core/base/errors.ts";
 import { ROOT_GROUP, type Slot, slot } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { LayoutError } from "../../../core/base/layout.ts";
-import { ProgramError } from "../../../core/base/program-error.ts";
+import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import type { Address, Timers } from "../../../core/base/seams.ts";
 import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import type { PulledSnapshot } from "../../../core/calls/snapshot-pull.ts";
@@ -75,7 +75,8 @@ async function watermarkOf(
   try {
     return await (id === ROOT_GROUP ? operator.watermark(limits) : operator.watermarkAt(reader, limits));
   } catch (error) {
-    if (needsQuorum || !(error instanceof KvdError && error.failure.retryable)) throw error;
+    if (!(error instanceof KvdError && error.failure.retryable)) throw error;
+    if (needsQuorum) throw hinted("noQuorum", error);
     const whose = id === ROOT_GROUP ? "" : ` of group ${id}`;
     job.onNote(`no quorum${whose} is reachable: saving one node's state, which may not be the latest`);
     return members.find(({ endpoint }) => endpoint === formatEndpoint(address))?.status?.applied ?? slot(0);

@@ -28,6 +28,10 @@ export const saveSnapshot: Command = {
       type: "string",
       describe: "reuse an existing snapshot if it includes all changes older than this duration",
     },
+    "allow-stale": {
+      type: "boolean",
+      describe: "without a quorum, save one node's state, which may lack acknowledged writes",
+    },
     format: {
       type: "string",
       choices: ["kvd", "etcd"],
@@ -53,8 +57,9 @@ async function save(run: Run): Promise<Result> {
   if (file === "-" && run.terminal.isOutputTty) {
     throw usageError("cannot write a snapshot to a terminal: specify a file, or redirect standard output");
   }
+  const needsQuorum = !run.args.flag("allow-stale");
   const saving = runJob(run, "nothing was saved", (job) =>
-    withSource(run, (source) => saveTo(run, file, { ...source, job, maxAgeMs })),
+    withSource(run, (source) => saveTo(run, file, { ...source, job, maxAgeMs, needsQuorum })),
   );
   return resultOf(file, await saving.catch((error: unknown) => Promise.reject(snapshotProblem(error, file))));
 }

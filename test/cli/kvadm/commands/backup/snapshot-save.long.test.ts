@@ -152,12 +152,14 @@ t.test("an interrupted save leaves nothing, and a killed one does not block the 
   t.match(await kvadm("snapshot", "save", target), { status: 0 });
 });
 
-t.test("without a quorum what a node knows is saved, and that is said", async (t) => {
+t.test("without a quorum what a node knows is saved only on request", async (t) => {
   const [first, second] = cluster.list();
   for (const node of [first, second]) await cluster.kill(present(node, "there are three").id);
   const target = join(out, "alone.snap");
-  let saved = await kvadm("snapshot", "save", target, "--timeout", "2s");
-  while (saved.status !== 0) saved = await kvadm("snapshot", "save", target, "--timeout", "2s");
+  const save = (...more: string[]) => kvadm("snapshot", "save", target, "--timeout", "2s", ...more);
+  let saved = await save("--allow-stale");
+  while (saved.status !== 0) saved = await save("--allow-stale");
+  t.match(await save("--force"), { status: 3, stderr: /--allow-stale/ });
   t.match(saved.stderr, /no quorum is reachable: saving one node's state/);
   t.match(await kvadm("snapshot", "verify", target), { status: 0 });
 });
