@@ -2,6 +2,7 @@ import type { Options, PositionalOptions } from "yargs";
 import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
 import type { Command } from "../../shared/program/command.ts";
 import { IDENTITY_OPTION } from "../../shared/syntax/backup-options.ts";
+import { ETCD_FILE_OPTIONS } from "../../shared/syntax/snapshot-input.ts";
 import { AT_OPTION } from "../../shared/syntax/time-option.ts";
 import { SECRETS_OPTION } from "../kube/options.ts";
 
@@ -70,6 +71,7 @@ const restoreCommand: Command = {
       describe: "restore from this backup, or from an etcd or kvd snapshot",
     },
     ...IDENTITY_OPTION,
+    ...ETCD_FILE_OPTIONS,
     manifests: { type: "boolean", describe: "print YAML for kubectl apply instead of restoring" },
     force: { type: "boolean", describe: "also write the objects that the API server may not read or accept" },
     undo: {

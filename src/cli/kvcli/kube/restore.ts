@@ -61,16 +61,18 @@ export function restore(run: Run): Promise<ExitCode> {
   if (number !== undefined) return undo(run, number);
   if (path === undefined) return withKubernetes(run, (kube) => restoreFromPast(kube, at));
   if (at !== undefined) throw usageError("a snapshot file holds a single point in time, so omit --at");
-  return withSnapshot(run, path, async (file) => {
-    const scope = await scopeIn(file);
-    if (args.flag("manifests")) return printManifests(file, (registry) => manifestsIn(registry, scope));
-    return withKubernetes(run, (kube) =>
-      carryOut(kube, (cluster) => {
-        const from = () => file.client.scan({ prefix: file.root, signal: cluster.signal });
-        return planObjects(cluster, { ...modeOf(run), scope, from });
-      }),
-    );
-  });
+  return withSnapshot(run, path, restoreFromFile, "restore");
+}
+
+async function restoreFromFile(file: KubeRun<KeyReader>): Promise<ExitCode> {
+  const scope = await scopeIn(file);
+  if (file.args.flag("manifests")) return printManifests(file, (registry) => manifestsIn(registry, scope));
+  return withKubernetes(file, (kube) =>
+    carryOut(kube, (cluster) => {
+      const from = () => file.client.scan({ prefix: file.root, signal: cluster.signal });
+      return planObjects(cluster, { ...modeOf(file), scope, from });
+    }),
+  );
 }
 
 function undo(run: Run, number: number): Promise<ExitCode> {

@@ -4,14 +4,18 @@ import { SnapshotKeys } from "../../../tools/kube/files/snapshot-keys.ts";
 import { ScratchFile } from "../../../tools/migration/snapshot/scratch-file.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { runJob } from "../../shared/program/job.ts";
-import { readSnapshotFile } from "../../shared/syntax/snapshot-input.ts";
+import { demandIntact, readSnapshotFile } from "../../shared/syntax/snapshot-input.ts";
 import { inRegistry, type KubeRun, noKubernetes, rootOf, UNCHANGED } from "./registry-job.ts";
 
-/** Reads and checks an etcd or kvd snapshot, and keeps it open for the duration of `use`. */
+/**
+ * Reads and checks an etcd or kvd snapshot, and keeps it open for the duration of `use`.
+ * A file that may be corrupted can be viewed, but a restore takes it only on request.
+ */
 export function withSnapshot<T>(
   run: Run,
   path: string,
   use: (run: KubeRun<SnapshotKeys>) => Promise<T>,
+  purpose: "view" | "restore" = "view",
 ): Promise<T> {
   const [root, directory] = [rootOf(run), tmpdir()];
   const useKeys = async (client: SnapshotKeys): Promise<T> => {
@@ -25,10 +29,13 @@ export function withSnapshot<T>(
       path,
       directory,
       doing: "read",
-      etcd: (file) =>
-        runJob(run, UNCHANGED, (job) =>
+      async etcd(file) {
+        const keys = await runJob(run, UNCHANGED, (job) =>
           SnapshotKeys.ofEtcd(file, scratch, job).finally(file.demandUnchanged),
-        ).then(useKeys),
+        );
+        if (purpose === "restore") demandIntact(run, file);
+        return useKeys(keys);
+      },
       kvd: (source) =>
         runJob(run, UNCHANGED, ({ signal }) =>
           SnapshotKeys.ofKvd(source, new SystemCrypto(), scratch, signal),

@@ -6,7 +6,9 @@ import { openSnapshotSource, type SnapshotSource } from "../../../node/storage/s
 import { filePieces } from "../../../system/files/text-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { isBolt } from "../../../tools/migration/bolt/bolt-layout.ts";
+import { BoltReader, type ReadableFile } from "../../../tools/migration/bolt/bolt-reader.ts";
 import { type EtcdFile, openEtcdFile, receiveEtcdFile } from "../../../tools/migration/snapshot/etcd-file.ts";
+import { corruptionsIn } from "../../../tools/migration/snapshot/etcd-store.ts";
 import { gunzipped, packingOf, unzipped } from "../../../tools/migration/snapshot/unpacking.ts";
 import type { Run } from "../program/command.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
@@ -25,6 +27,34 @@ const REASONS: Readonly<Record<SnapshotFileCode, Reason>> = {
   other_format: "unsafe",
   damaged: "unhealthy",
 };
+
+export const ETCD_FILE_OPTIONS = {
+  "skip-hash-check": {
+    type: "boolean",
+    describe: "accept an etcd file that has no hash, such as a member's own member/snap/db",
+  },
+  "ignore-corrupt-alarm": {
+    type: "boolean",
+    describe: "accept an etcd file with a CORRUPT alarm, if it comes from a healthy member",
+  },
+} as const;
+
+/** Throws a ProgramError if the file's values may be corrupted, unless ETCD_FILE_OPTIONS accept that. */
+export function demandIntact({ args }: Run, file: ReadableFile): void {
+  if (!new BoltReader(file).hasHash && !args.flag("skip-hash-check"))
+    throw new ProgramError(
+      "the file has no hash, so corrupted values cannot be detected. If etcdctl snapshot save wrote it, it is truncated: " +
+        "use another copy. If it is a member's own file, add --skip-hash-check",
+      { reason: "unhealthy", code: "no_hash" },
+    );
+  const alarms = args.flag("ignore-corrupt-alarm") ? [] : corruptionsIn(file);
+  if (alarms.length > 0)
+    throw new ProgramError(
+      `${alarms.join("; ")}. Every member's file has the alarm: find a healthy member with etcdctl endpoint hashkv --cluster, ` +
+        "and use its file with --ignore-corrupt-alarm",
+      { reason: "unhealthy", code: "corrupt_alarm" },
+    );
+}
 
 /** Converts a snapshot file error to a program error. Returns any other error unchanged. */
 export function snapshotProblem(error: unknown, file: string): unknown {

@@ -56,6 +56,11 @@ test("snapshot files of kvd and etcd are read without a cluster", (t, client, kv
         { status: 0, kinds: /^Namespace,(?!.*(Pod|ReplicaSet))(?=.*Widget)(?=.*Secret).*Deployment/ },
       );
     }
+    writeFileSync(other!, readFileSync(etcd!).subarray(0, -32));
+    const hashless = `kube restore ns/shop --from ${other} --manifests --show-secrets`;
+    t.match(await alone(hashless), { status: 7, stdout: /^$/, stderr: /no hash.*--skip-hash-check/ });
+    t.match(await alone(`${hashless} --skip-hash-check`), { status: 0 });
+    t.match(await alone(`kube get -n shop --from ${other}`), { status: 0 }, "it can still be viewed");
     t.match(await alone(`kube restore ns/shpo --from ${etcd} --manifests`), {
       status: 1,
       stderr: /has no namespace\/shpo/,

@@ -1,4 +1,3 @@
-import { ProgramError } from "../../../../core/base/program-error.ts";
 import { titledText } from "../../../../system/text/table.ts";
 import type { EtcdFile } from "../../../../tools/migration/snapshot/etcd-file.ts";
 import {
@@ -11,34 +10,6 @@ import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Run } from "../../../shared/program/command.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import type { Result } from "../../../shared/program/result.ts";
-
-export const ETCD_FILE_OPTIONS = {
-  "skip-hash-check": {
-    type: "boolean",
-    describe: "accept an etcd file that has no hash, such as a member's own member/snap/db",
-  },
-  "ignore-corrupt-alarm": {
-    type: "boolean",
-    describe: "accept an etcd file with a CORRUPT alarm, if it comes from a healthy member",
-  },
-} as const;
-
-/** Throws a ProgramError if the file's values may be corrupted, unless ETCD_FILE_OPTIONS accept that. */
-export function demandIntact({ args }: Run, { file, hasHash }: EtcdStore): void {
-  if (!hasHash && !args.flag("skip-hash-check"))
-    throw new ProgramError(
-      "the file has no hash, so corrupted values cannot be detected. If etcdctl snapshot save wrote it, it is truncated: " +
-        "use another copy. If it is a member's own file, add --skip-hash-check",
-      { reason: "unhealthy", code: "no_hash" },
-    );
-  const alarms = args.flag("ignore-corrupt-alarm") ? [] : corruptionsIn(file);
-  if (alarms.length > 0)
-    throw new ProgramError(
-      `${alarms.join("; ")}. Every member's file has the alarm: find a healthy member with etcdctl endpoint hashkv --cluster, ` +
-        "and use its file with --ignore-corrupt-alarm",
-      { reason: "unhealthy", code: "corrupt_alarm" },
-    );
-}
 
 /** Reads an etcd snapshot. Temporary files go in `directory`. */
 export function withEtcdStore<Value>(

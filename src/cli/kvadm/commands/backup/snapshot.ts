@@ -35,9 +35,9 @@ import { inNodeDirectory } from "../../../shared/settings/denied-file.ts";
 import { isMissing, ownLog } from "../../../shared/settings/existing-node.ts";
 import { type NewNode, NODE_OPTIONS, newNodeOf } from "../../../shared/settings/new-node.ts";
 import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
-import { readSnapshotFile } from "../../../shared/syntax/snapshot-input.ts";
+import { demandIntact, ETCD_FILE_OPTIONS, readSnapshotFile } from "../../../shared/syntax/snapshot-input.ts";
 import { ADMIN_KEY_OPTION, accessReport, installedAdmin } from "../../recovery/restored-access.ts";
-import { demandIntact, ETCD_FILE_OPTIONS, etcdStoreResult, withEtcdStore } from "./etcd-snapshot.ts";
+import { etcdStoreResult, withEtcdStore } from "./etcd-snapshot.ts";
 import { saveSnapshot } from "./snapshot-save.ts";
 
 const FILE = {
@@ -127,7 +127,7 @@ function verify(run: Run): Promise<Result> {
       return resultOf("snapshot_verify", source, { rows });
     },
     async etcd(store) {
-      demandIntact(run, store);
+      demandIntact(run, store.file);
       store.census.demandFit();
       return etcdStoreResult("snapshot_verify", store);
     },
@@ -177,7 +177,7 @@ function contentOfKvd({ identity }: NewNode, source: SnapshotSource): Content {
 }
 
 function contentOfEtcd(run: Run, node: NewNode, store: EtcdStore): Content {
-  demandIntact(run, store);
+  demandIntact(run, store.file);
   const [{ genesis }, crypto] = [node.identity, new SystemCrypto()];
   const users = () => usersOfEtcd(store.principals);
   const admin = mustCreate(run, node) ? installedAdmin(run, node, users()) : undefined;

@@ -23,6 +23,7 @@ import { inNodeDirectory } from "../../../shared/settings/denied-file.ts";
 import { initNode } from "../../../shared/settings/init-node.ts";
 import { locationOf, type NewNode, nodeOf } from "../../../shared/settings/new-node.ts";
 import { memberAddress } from "../../../shared/syntax/member-address.ts";
+import { ETCD_FILE_OPTIONS } from "../../../shared/syntax/snapshot-input.ts";
 import {
   OWN_OPTIONS,
   OWN_POSITIONALS,
@@ -34,7 +35,6 @@ import { runningEndpoint } from "../../members/running-endpoint.ts";
 import { ADMIN_KEY_OPTION } from "../../recovery/restored-access.ts";
 import { authorityOf, certifiedHost, furtherHostsOf } from "../../secrets/certificate-options.ts";
 import { failIfSecretLost, refuseDiscardedSecret } from "../../secrets/printed-secret.ts";
-import { ETCD_FILE_OPTIONS } from "../backup/etcd-snapshot.ts";
 import { restoreNode } from "../backup/snapshot.ts";
 
 const SECRET = "kvd-admin";
