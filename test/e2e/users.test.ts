@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { openClient } from "../../src/client/open.ts";
@@ -178,6 +178,15 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
     const { revoked_principals } = JSON.parse((await runProgram("kvadm", restore)).stdout);
     t.strictSame(revoked_principals.sort(), ["member", "narrowed"]);
     for (const id of ["narrowed", "widened", "member"]) await kvadm(["key", "revoke", id]);
+    await kvadm(["backup", "run", "--to", path("backup")]);
+    const files = readdirSync(path("backup"), { recursive: true, encoding: "utf8" });
+    const last = files.filter((file) => /\d\.json$/.test(file)).sort().at(-1);
+    writeFileSync(join(path("backup"), last ?? ""), "{");
+    t.match(await runProgram("kvadm", [...restore, "--force"]), { status: 8, stderr: /--no-without-revoked/ });
+    t.match(await runProgram("kvadm", [...restore, "--force", "--no-without-revoked"]), {
+      status: 0,
+      stderr: /warning: access that was withdrawn later/,
+    });
   });
 
   await t.test("a change that would leave other access in force is refused", async (t) => {

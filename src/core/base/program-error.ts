@@ -58,7 +58,7 @@ type PointInTimeHint =
   | "last"
   | "generation";
 type SourceHint = "backup" | "scope" | "endpoints" | "etcdTls" | "etcdLogin" | "wrongLogin" | "noQuorum";
-type FileHint = "identity" | "authority" | "replace";
+type FileHint = "identity" | "authority" | "replace" | "oldAccess";
 type ImportHint =
   | "notJson"
   | "escapes"

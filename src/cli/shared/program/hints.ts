@@ -16,6 +16,8 @@ const ENDINGS: Readonly<Record<Hint, string>> = {
   etcdLogin: ", with --user and --password",
   wrongLogin: "; check --user and --password",
   noQuorum: "; without a quorum, kvadm snapshot save --allow-stale saves what one node has",
+  oldAccess:
+    "; restore from another copy, or add --no-without-revoked, and then check the users with kvadm key ls",
   identity: " with --identity",
   authority: ", or specify another CA with --ca",
   replace: ", or replace it with --force",

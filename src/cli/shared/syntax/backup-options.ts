@@ -126,7 +126,12 @@ export async function restoredBackup(run: Run, restoring: Restoring): Promise<Re
       );
       if (!comparesPermissions) return { state, plan, reduced: [] };
       const reduced = await withScratch(beside, (scratch) =>
-        reducedPrincipals(state, plan, { ...replaying, directory, identities, scratch }),
+        reducedPrincipals(
+          state,
+          plan,
+          { ...replaying, directory, identities, scratch },
+          !run.args.flag("without-revoked"),
+        ),
       ).catch(async (error: unknown) => {
         await state.close();
         throw error;

@@ -1,5 +1,5 @@
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
-import { ProgramError } from "../../../core/base/program-error.ts";
+import { hinted, ProgramError } from "../../../core/base/program-error.ts";
 import { covers, type Grant, isSameInterval } from "../../../core/kv/access/grants.ts";
 import { ownGrants } from "../../../core/kv/access/principal.ts";
 import type { Principals } from "../../../core/kv/access/principals.ts";
@@ -11,40 +11,47 @@ import { planRestore, type RestorePlan, restorePointMsOf } from "./restore-plan.
 
 const NO_KEYS = { start: EMPTY_BYTES, end: EMPTY_BYTES };
 
-/** The principals of `state` that lack one of their permissions at the end of the backup. */
+/**
+ * The principals of `state` that lack one of their permissions at the end of the backup. If that end is unreadable, it
+ * rejects with a ProgramError, unless the operator accepts old access.
+ */
 export async function reducedPrincipals(
   state: ReplayedState,
   plan: RestorePlan,
   replaying: Replaying,
+  acceptsOldAccess: boolean,
 ): Promise<readonly string[]> {
-  const before = state.principals();
-  const ids = before.entries().flatMap(([id, { grants, roles }]) => (grants || roles ? [id] : []));
-  const isLatest = plan.full.folder === plan.newest.folder && restorePointMsOf(plan) >= plan.newest.until_ms;
-  const after = ids.length === 0 || isLatest ? undefined : await latestPrincipals(plan, replaying);
-  if (after === undefined) return [];
+  try {
+    return await reducedIn(state.principals(), plan, replaying);
+  } catch (cause) {
+    if (replaying.job.signal.aborted || !(cause instanceof ProgramError)) throw cause;
+    const message = `access that was withdrawn later may be valid again, because the end of the backup is unreadable (${cause.message})`;
+    if (!acceptsOldAccess)
+      throw hinted("oldAccess", new ProgramError(message, { reason: "unsafe", code: "unknown_access" }));
+    replaying.job.onNote(message);
+    return [];
+  }
+}
+
+async function reducedIn(before: Principals, plan: RestorePlan, replaying: Replaying): Promise<string[]> {
+  const { full, newest } = plan;
+  const entries = before.entries();
+  if (entries.length > 0 && newest.laterDamage !== undefined) throw newest.laterDamage;
+  const ids = entries.flatMap(([id, { grants, roles }]) => (grants || roles ? [id] : []));
+  const isLatest = full.folder === newest.folder && restorePointMsOf(plan) >= newest.until_ms;
+  if (ids.length === 0 || isLatest) return [];
+  const after = await latestPrincipals(plan, replaying);
   return ids.filter((id) => !grantsOf(before, id).every((grant) => allows(grantsOf(after, id), grant)));
 }
 
-/** Undefined if the later files are unreadable, which must not prevent the restore of an earlier state. */
-async function latestPrincipals(
-  { newest }: RestorePlan,
-  replaying: Replaying,
-): Promise<Principals | undefined> {
+async function latestPrincipals({ newest }: RestorePlan, replaying: Replaying): Promise<Principals> {
   const job = { ...replaying.job, onNote: () => undefined };
+  const plan = await planRestore(replaying.directory, { atMs: undefined, generation: newest.folder }, job);
+  const latest = await ReplayedState.of(plan, { ...replaying, job, interval: NO_KEYS });
   try {
-    const plan = await planRestore(replaying.directory, { atMs: undefined, generation: newest.folder }, job);
-    const latest = await ReplayedState.of(plan, { ...replaying, job, interval: NO_KEYS });
-    try {
-      return latest.principals();
-    } finally {
-      await latest.close();
-    }
-  } catch (error) {
-    if (job.signal.aborted || !(error instanceof ProgramError)) throw error;
-    replaying.job.onNote(
-      `permissions that were withdrawn later may be valid again, because the latest state is unreadable: ${error.message}`,
-    );
-    return undefined;
+    return latest.principals();
+  } finally {
+    await latest.close();
   }
 }
 

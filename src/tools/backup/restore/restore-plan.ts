@@ -23,7 +23,12 @@ export interface RestorePlan {
   /** If undefined, all changes are applied. */
   readonly atMs: number | undefined;
   /** The backup's most recent information about the cluster. */
-  readonly newest: BackupRecord;
+  readonly newest: NewestRecord;
+}
+
+interface NewestRecord extends BackupRecord {
+  /** A later record is damaged, so this one may list principals that were revoked. */
+  readonly laterDamage?: BackupDamage | undefined;
 }
 
 /** The restore target. */
@@ -100,14 +105,16 @@ function planOf(
 }
 
 /** Clients may have seen the revisions of any related cluster, and the newest one knows which keys were revoked. */
-function newestFor(directory: BackupDirectory, series: Series, { onNote }: Job): BackupRecord {
+function newestFor(directory: BackupDirectory, series: Series, { onNote }: Job): NewestRecord {
   const related = directory.series.filter((other) => other === series || areRelated(other, series));
   const [newest, rival] = newestOf(related);
-  const record = directory
-    .only(rival === undefined ? newest : series)
-    .newestRecord(({ file, flaw }) => onNote(`'${file}' ${flaw}, but is not needed`));
+  let laterDamage: BackupDamage | undefined;
+  const record = directory.only(rival === undefined ? newest : series).newestRecord((damage) => {
+    onNote(`'${damage.file}' ${damage.flaw}, but the restored keys do not depend on it`);
+    laterDamage = damage;
+  });
   const revision = Math.max(...related.map(({ last }) => last?.revision ?? 0));
-  return { ...present(record, "the full copy has a record"), revision };
+  return { ...present(record, "the full copy has a record"), revision, laterDamage };
 }
 
 /** The point in time that a plan restores. */
