@@ -125,7 +125,12 @@ t.test("a repeated restore of an etcd snapshot needs no choice of key", { timeou
   const { members, run, kvadm } = await siteIn(t, dir);
   await kvadm("key create --id ops --role admin --out @/ops.key --key-file @/secrets/admin.key");
   await kvadm("key revoke admin --key-file @/ops.key");
-  await kvadm("snapshot save @/etcd.db --format etcd --key-file @/ops.key");
+  const save = "snapshot save @/etcd.db --format etcd --key-file @/ops.key";
+  t.match(await run(save), {
+    status: 8,
+    stderr: /auth enable.*previous certificate of admin.*--allow-wider-access/s,
+  });
+  await kvadm(`${save} --allow-wider-access`);
   await kvadm(`cluster new ${members} --replaces @/secrets --out @/second`);
   const restore = "snapshot restore @/etcd.db --node-file @/second/n1.node --data-dir @/new --if-missing";
   t.match(await run(restore), { status: 8 });

@@ -1,4 +1,4 @@
-import { readFileSync, readdirSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { openClient } from "../../src/client/open.ts";
@@ -180,9 +180,15 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
     for (const id of ["narrowed", "widened", "member"]) await kvadm(["key", "revoke", id]);
     await kvadm(["backup", "run", "--to", path("backup")]);
     const files = readdirSync(path("backup"), { recursive: true, encoding: "utf8" });
-    const last = files.filter((file) => /\d\.json$/.test(file)).sort().at(-1);
+    const last = files
+      .filter((file) => /\d\.json$/.test(file))
+      .sort()
+      .at(-1);
     writeFileSync(join(path("backup"), last ?? ""), "{");
-    t.match(await runProgram("kvadm", [...restore, "--force"]), { status: 8, stderr: /--no-without-revoked/ });
+    t.match(await runProgram("kvadm", [...restore, "--force"]), {
+      status: 8,
+      stderr: /--no-without-revoked/,
+    });
     t.match(await runProgram("kvadm", [...restore, "--force", "--no-without-revoked"]), {
       status: 0,
       stderr: /warning: access that was withdrawn later/,
@@ -206,7 +212,9 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
     await admin.call("Auth.UserAdd", { name: "root", password: "secret" });
     await admin.call("Auth.UserGrantRole", { user: "root", role: "root" });
     await admin.call("Auth.AuthEnable", {});
-    t.match(await kvadm(["snapshot", "save", path("etcd.db"), "--format", "etcd"]), {
+    const save = ["snapshot", "save", path("etcd.db"), "--format", "etcd"];
+    t.match(await kvadm(save), { status: 8, stderr: /any previous certificate of .*ada/ });
+    t.match(await kvadm([...save, "--allow-wider-access"]), {
       status: 0,
       stderr: /will need a certificate: nightly;/,
     });

@@ -211,7 +211,7 @@ class Trip {
   async #rollBack(): Promise<void> {
     const { kvd, file } = this.store;
     const cluster = [`--endpoints=${kvd.endpoints()}`, `--key-file=${kvd.keyFile}`, "--timeout=60s"];
-    await outputOf([...KVADM, "snapshot", "save", file, "--format=etcd", ...cluster]);
+    await outputOf([...KVADM, "snapshot", "save", file, "--format=etcd", "--allow-wider-access", ...cluster]);
     await this.store.toEtcd();
   }
 }

@@ -349,6 +349,7 @@ async function saveChecked(
       if (kind === "withdrawn")
         reasons.push(`${text}; kvd cannot check that, so afterward run kvadm move back with --force`);
       else if (kind === "unchecked" && isChecking) reasons.push(text);
+      else if (kind === "advice") migration.say(text);
       else migration.job.onNote(text);
     }
   });

@@ -11,8 +11,11 @@ import { type AuthStore, authStoreOf } from "../../../system/etcd-protocol/auth-
 
 /** A difference in how etcd and kvd treat users. The kind is machine-readable, and the text is human-readable. */
 export interface AccessFinding {
-  /** `unchecked`: etcd will check no permissions. `withdrawn`: it may admit a certificate that kvd refuses. */
-  readonly kind: "unchecked" | "withdrawn" | "advice";
+  /**
+   * `unchecked`: etcd will check no permissions. `withdrawn`: it may admit a certificate that kvd refuses.
+   * `keyless`: it will reject users that have only a key.
+   */
+  readonly kind: "unchecked" | "withdrawn" | "keyless" | "advice";
   readonly text: string;
 }
 
@@ -61,7 +64,7 @@ function* changedChecks({ isEnabled, users }: AuthStore): Iterable<AccessFinding
     .map(({ name }) => name);
   if (names.length > 0)
     yield {
-      kind: "advice",
+      kind: "keyless",
       text:
         `etcd cannot check kvd's keys, so these users will need a certificate: ${names.join(", ")}; ` +
         "to let one log in with a password, run kvadm key update ID --password-file FILE, and save again",

@@ -1,19 +1,23 @@
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
 import { toHex } from "../../../../core/base/bytes.ts";
-import { localError, usageError } from "../../../../core/base/program-error.ts";
+import { localError, ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { WholeFile } from "../../../../system/files/whole-file.ts";
 import { parseDuration } from "../../../../system/text/duration.ts";
 import { refuseUrl } from "../../../../tools/backup/format/backup-directory.ts";
 import type { Fetching, Source } from "../../../../tools/backup/snapshot/snapshot-fetch.ts";
 import type { Sink } from "../../../../tools/backup/snapshot/snapshot-job.ts";
 import { type Saved, saveWhole } from "../../../../tools/backup/snapshot/whole-snapshot.ts";
+import type { EtcdAccess } from "../../../../tools/migration/snapshot/etcd-access.ts";
 import { saveForEtcd } from "../../../../tools/migration/snapshot/etcd-save.ts";
+import type { PolledMember } from "../../../../tools/monitor/poll.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { runJob } from "../../../shared/program/job.ts";
+import { print } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
+import { isEncrypted } from "../../../shared/session/cluster-access.ts";
 import { endpointsOf, namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { refuseRemote } from "../../../shared/syntax/backup-options.ts";
 import { snapshotProblem } from "../../../shared/syntax/snapshot-input.ts";
@@ -36,6 +40,10 @@ export const saveSnapshot: Command = {
       type: "string",
       choices: ["kvd", "etcd"],
       describe: "the file format; etcd's tools can also restore the etcd format [kvd]",
+    },
+    "allow-wider-access": {
+      type: "boolean",
+      describe: "with --format etcd: save even if etcd would admit clients that kvd rejects",
     },
     force: { type: "boolean", describe: "overwrite an existing file" },
   },
@@ -77,12 +85,39 @@ async function saveTo(run: Run, file: string, fetching: Fetching): Promise<Saved
   try {
     if (run.args.optionalText("format") !== "etcd")
       return await saveWhole(sink, file === "-" ? undefined : file, fetching);
-    const saved = await saveForEtcd(sink, file === "-" ? tmpdir() : dirname(file), fetching);
-    for (const { text } of saved.access.findings) fetching.job.onNote(text);
+    const hasKeys = await isEncrypted(run);
+    const saved = await saveForEtcd(
+      sink,
+      file === "-" ? tmpdir() : dirname(file),
+      fetching,
+      (access, members) => {
+        if (!run.args.flag("allow-wider-access"))
+          refuseWiderAccess(access, hasKeys && !members.some(trustsAuthority));
+      },
+    );
+    for (const { kind, text } of saved.access.findings)
+      if (kind === "advice") print(run, { note: `kvadm: ${text}\n` });
+      else fetching.job.onNote(text);
     return saved;
   } finally {
     await sink.abandon();
   }
+}
+
+function trustsAuthority({ status }: PolledMember): boolean {
+  return status?.measures?.settings.get("etcd.trust_authority") === "on";
+}
+
+/** `isChecking` is whether kvd checks permissions even if etcd's authentication is disabled. */
+function refuseWiderAccess({ findings }: EtcdAccess, isChecking: boolean): void {
+  const wider = findings.filter(({ kind }) => kind === "withdrawn" || (kind === "unchecked" && isChecking));
+  if (wider.length === 0) return;
+  const lines = [
+    "nothing was saved, because an etcd that is restored from this file would admit more clients than kvd:",
+    ...wider.map(({ text }) => `  ${text}`),
+    "use kvd's own format, or add --allow-wider-access",
+  ];
+  throw new ProgramError(lines.join("\n"), { reason: "unsafe", code: "looser" });
 }
 
 function standardOutput({ terminal }: Run): Sink {
