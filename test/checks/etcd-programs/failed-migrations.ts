@@ -5,7 +5,7 @@ import { onAll } from "./packaged-host.ts";
 import { eventually, type Site } from "./site.ts";
 
 const MEMBER = "/var/lib/etcd/member";
-const RUN = "kvadm move run prod --timeout 30s";
+const RUN = "kvadm move run prod --timeout 30s --ignore dry-run";
 
 /** Each fault of a migration gets a clear error, and etcd then starts again with all of its writes. */
 export async function checkFailedMigrations(site: Site): Promise<void> {
@@ -94,7 +94,7 @@ export async function checkFailedMigrations(site: Site): Promise<void> {
   await eventually("two members take a write", () => n2.etcdctl("put last newest").catch(() => undefined));
   await onAll([n2, n3], (one) => one.stopEtcd("SIGKILL"));
   await dying();
-  await onAll(hosts, (host) => host.run("kvadm move run prod"));
+  await onAll(hosts, (host) => host.run("kvadm move run prod --ignore dry-run"));
   assert.equal(await n1.etcdctl("get last --print-value-only"), "newest\n");
   site.say(
     "repeated after a machine's death, the migration ends well, and the member that lagged has a write that was only in the others' logs",

@@ -39,7 +39,7 @@ export async function checkSwappedPatroni(site: Site): Promise<void> {
   const migrations = {
     kvd: () =>
       onAll(hosts, (host) =>
-        host.run("systemctl disable --now etcd").then(() => host.run("kvadm move run prod")),
+        host.run("systemctl disable --now etcd").then(() => host.run("kvadm move run prod --ignore dry-run")),
       ),
     etcd: () => onAll(hosts, (host) => host.run("kvadm move back prod")).then(startEtcd),
   };

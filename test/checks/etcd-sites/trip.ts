@@ -85,7 +85,7 @@ export class Trip {
       const isReady = () => onAll("sleep 1; grep -q 'stop etcd on each now' told").catch(() => undefined);
       await Promise.race([migrating, until("all machines are ready", isReady, WAIT_MS)]);
       await Promise.all([onAll(site.stop), migrating]);
-    } else await onAll(`${site.stop}\n${RUN}`);
+    } else await onAll(`${site.stop}\n${RUN}${site.order === "dry-run" ? "" : " --ignore dry-run"}`);
     assert.deepEqual(await this.#ask(site), before);
     await this.#run("n1", site.onKvd ?? "");
     const onKvd = await this.#ask(site, "on kvd");

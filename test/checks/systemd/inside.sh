@@ -315,7 +315,7 @@ if [ -d /etc/etcd ]; then
   check "a plan is made from the unit" kvadm move plan /etc/systemd/system/etcd.service --out moved
   check "the move refuses while etcd is enabled" not kvadm move run moved
   systemctl disable --now etcd
-  check "the move ends well" kvadm move run moved
+  check "the move ends well" kvadm move run moved --ignore dry-run
   check "the etcd listener has the key" equal "$(etcd_client get store --print-value-only)" etcd
   check "and takes another" etcd_client put store kvd
   check "kvd starts with the machine" systemctl is-enabled kvd kvd-backup.timer

@@ -14,7 +14,8 @@ import { isSecret } from "./verdicts.ts";
 
 // The plan directory records each machine's last observed etcd state and dry run result. Once etcd stops, the migration
 // relies on this record, and fails if there is evidence of a later process, which may have used different flags or
-// data. Restarts are not always detectable, so it warns unless it monitored etcd until shutdown.
+// data. It also fails unless the last process has passed a dry run. Restarts are not always detectable, so it warns
+// unless it monitored etcd until shutdown.
 
 const pairs = z.array(z.tuple([z.string(), z.string()])).transform((entries) => new Map(entries));
 const RECORD = z.object({
@@ -84,7 +85,10 @@ export async function keepRecord(
   );
 }
 
-/** For a stopped etcd. `saved` is its file or unit, which may explain a restart. Rejects with a ProgramError. */
+/**
+ * For a stopped etcd. `saved` is its file or unit, which may explain a restart. `wasWatched` is whether this command
+ * passed a dry run, and ran until etcd stopped. Rejects with a ProgramError.
+ */
 export async function demandLastProcess(
   { plan, job }: Migration,
   { member, saved }: { readonly member: PlannedMember; readonly saved: string | undefined },
@@ -106,6 +110,12 @@ export async function demandLastProcess(
       name: "restart",
       text: `${restart}, so a new client authentication setting may be missing`,
     });
+  const hasPassed = wasWatched || record?.hasPassed === true;
+  if (!hasPassed || (hasRestarted && saved !== undefined))
+    obstacles.push({
+      name: "dry-run",
+      text: "no dry run has passed here since etcd last started, so kvd may admit other clients than etcd did",
+    });
   const remedy = `start etcd, and use kvadm move run ${plan.directory} --wait`;
   const isAccepted = ({ name }: Obstacle) => name !== undefined && plan.ignored_flags.includes(name);
   demandNone(
@@ -113,9 +123,9 @@ export async function demandLastProcess(
     plan,
     remedy,
   );
-  if (wasWatched && record?.hasPassed && !hasRestarted) return;
+  if (wasWatched && !hasRestarted) return;
   const facts = [
-    record?.hasPassed
+    hasPassed
       ? "this command was not running when etcd stopped"
       : "this machine has not completed a dry run of the migration",
     hasRestarted ? restart : seen && `etcd may have changed since ${seen}`,

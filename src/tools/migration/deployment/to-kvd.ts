@@ -88,9 +88,10 @@ async function migrate(migration: Migration, mode: Mode): Promise<Migrated> {
   let [own, prepared] = await check();
   const { member } = own;
   const isRehearsing = mode === "wait" && !isStopped(member);
+  let wasWatched = false;
   const rehearsed = await RollCall.during(plan, member, async (call) => {
     await endDryRun(machine);
-    if (isRehearsing) await rehearseUntilStop(migration, own, prepared, call);
+    if (isRehearsing) wasWatched = await rehearseUntilStop(migration, own, prepared, call);
     if (mode !== "dry-run") return undefined;
     if (isStopped(member)) await demandLastProcess(migration, own, false);
     return recordedDryRun(migration, own, prepared, call);
@@ -99,7 +100,7 @@ async function migrate(migration: Migration, mode: Mode): Promise<Migrated> {
   // The wait may have been long.
   if (isRehearsing) [own, prepared] = await check();
   const unlock = await lockStopped(migration, own, mode === "wait");
-  await demandLastProcess(migration, own, isRehearsing).catch((error: unknown) => {
+  await demandLastProcess(migration, own, wasWatched).catch((error: unknown) => {
     unlock();
     throw error;
   });
@@ -120,13 +121,13 @@ async function recordedDryRun(
   return rehearsed;
 }
 
-/** Reports when all machines are ready. If etcd stops earlier, proceed immediately to minimize downtime. */
+/** Reports when all machines are ready, and returns as soon as etcd has stopped: true if the dry run passed first. */
 async function rehearseUntilStop(
   migration: Migration,
   own: OwnEtcd,
   prepared: Prepared,
   call: RollCall,
-): Promise<void> {
+): Promise<boolean> {
   const { job, say } = migration;
   const stop = new AbortController();
   const signal = AbortSignal.any([job.signal, stop.signal]);
@@ -159,6 +160,7 @@ async function rehearseUntilStop(
       job.onNote(`the dry run was aborted, because ${isGone ? error.message : "etcd has stopped"}`);
     job.onProgress(undefined, "waiting for etcd to stop");
     while (!stop.signal.aborted) await pause(LOOK_EVERY_MS, job.signal);
+    return call.isReady;
   } finally {
     clearInterval(looking);
   }

@@ -65,12 +65,13 @@ t.test("after the stop, a trace of a later process blocks", options, async (t) =
   await first.stop();
   cpSync(at("m"), at("m2"), { recursive: true });
   await (await start("m2")).stop();
-  const copied = await run();
+  const copied = await run("--ignore=dry-run");
   t.match(copied, { status: 5, stderr: /ran more recently in '.*m2'.*\n.*start etcd, and use .* --wait/ });
   t.notMatch(copied.stderr, "has restarted");
 
   await (await start("m", 0, "--max-txn-ops=7")).stop();
-  t.match(await run(), { status: 5, stderr: /etcd has restarted since .*\n.*--ignore restart$/m });
+  const restarted = await run("--ignore=dry-run");
+  t.match(restarted, { status: 5, stderr: /etcd has restarted since .*\n.*--ignore restart$/m });
 
   const blocked = await start("m", 0, "--listen-metrics-urls=http://127.0.0.1:0,http://127.0.0.2:0");
   t.match(await run("--dry-run"), { status: 5 });
@@ -87,7 +88,7 @@ t.test("an alarm CORRUPT blocks, even if etcd raises it after the plan", options
   const stderr = /CORRUPT alarm for an unidentified member.*alarm disarm/;
   t.match(await plan(pid), { status: 5, stderr });
   await stop();
-  t.match(await run(), { status: 8, stderr });
+  t.match(await run("--ignore=dry-run"), { status: 8, stderr });
 });
 
 t.test("of two etcds with the same ids, only the chosen one migrates", options, async (t) => {
@@ -110,7 +111,12 @@ t.test("of two etcds with the same ids, only the chosen one migrates", options, 
   );
   t.match(recorded(), `"pid":${later.pid},`);
   await later.stop();
-  t.match(await run(), { status: 0, stderr: /not completed a dry run.*\nkvd uses the data in '.*m2'/ });
+  t.match(await run(), { status: 5, stderr: /no dry run has passed.*\n.*--ignore dry-run$/m });
+  t.strictSame(namesIn(at("kvd")), []);
+  t.match(await run("--ignore=dry-run"), {
+    status: 0,
+    stderr: /not completed a dry run.*\nkvd uses the data in '.*m2'/,
+  });
 });
 
 t.test("a migration with a damaged or missing file is refused, and makes no node", options, async (t) => {
@@ -133,7 +139,7 @@ t.test("a migration with a damaged or missing file is refused, and makes no node
   for (const [file, content, status, stderr] of cases) {
     renameSync(at(file), at("sound"));
     if (content !== undefined) writeFileSync(at(file), content, { mode: 0o600 });
-    t.match(await run(), { status, stderr }, stderr.source);
+    t.match(await run("--ignore=dry-run"), { status, stderr }, stderr.source);
     renameSync(at("sound"), at(file));
   }
   t.match(await run("--node=n9"), { status: 2, stderr: /no member is named 'n9': specify one of default/ });

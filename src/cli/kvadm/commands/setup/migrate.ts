@@ -82,8 +82,8 @@ const runCommand: Command = {
   usage: "run <plan>",
   describe: "migrate this machine to kvd",
   details:
-    "Run this on every machine once etcd has stopped there. It starts kvd with etcd's latest data and " +
-    "verifies the data.",
+    "Run this on every machine, with --wait or after a dry run. Once etcd has stopped, it starts kvd with etcd's " +
+    "latest data and verifies the data.",
   positionals: PLAN,
   options: {
     ...MACHINE_OPTIONS,

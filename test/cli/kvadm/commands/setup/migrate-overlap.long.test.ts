@@ -40,7 +40,7 @@ function start(member: number, line: string, killedSteps?: string) {
   const [command = "", ...flags] = line.split(" ");
   const node = command === "abort" ? [] : [`--node=n${member}`];
   // The tests restart etcd after the plan was made.
-  if (command === "run") flags.push("--ignore=restart");
+  if (command === "run") flags.push("--ignore=restart,dry-run");
   // Such a rerun waits for the other machine, which may have finished.
   if (command === "back" && stages()[member] === "returned") flags.push("--timeout=1s");
   const words = ["move", command, plan, `--dir=${home(member)}`, ...node, ...flags];

@@ -105,7 +105,14 @@ t.test("three members with passwords migrate to kvd and back", { skip, timeout: 
     return `--etcd-config=${sources[member]}`;
   };
   const [port] = await freePorts(1);
-  const planning = ["plan", ...sources, "--user=root:secret", `--port=${port}`, `--out=${plan}`];
+  const planning = [
+    "plan",
+    ...sources,
+    "--user=root:secret",
+    `--port=${port}`,
+    `--out=${plan}`,
+    "--ignore=dry-run",
+  ];
   for (const member of MEMBERS) describe(member);
   describe(1, "--warp-drive=on");
   t.match(await kvadm(...planning), {
@@ -206,7 +213,7 @@ t.test("an abort detects a new user in an unencrypted cluster", { skip, timeout:
   withoutHttp(home);
   t.match(await kvadm("plan", flags, `--port=${await freePorts(1)}`, `--out=${plan}`), { status: 0 });
   await etcd.kill(0, "SIGTERM");
-  t.match(await kvadm("run", plan, `--dir=${home}`), { status: 0 });
+  t.match(await kvadm("run", plan, `--dir=${home}`, "--ignore=dry-run"), { status: 0 });
   const client = new GrpcClient(etcd.urls[0] ?? "");
   t.teardown(() => client.close());
   await client.call("Auth.UserAdd", { name: "app", password: "secret" });
@@ -247,7 +254,7 @@ t.test(
     withoutHttp(home);
     t.match(await kvadm("plan", flags, `--port=${await freePorts(1)}`, `--out=${plan}`), { status: 0 });
     await etcd.kill(0, "SIGTERM");
-    t.match(await kvadm("run", plan, `--dir=${home}`), { status: 0 });
+    t.match(await kvadm("run", plan, `--dir=${home}`, "--ignore=dry-run"), { status: 0 });
     const key = Buffer.from("late");
     const put = () => client.call("KV.Put", { key, value: new Uint8Array(2 ** 20) });
     const migration = await migrationWith(put, plan, home);
