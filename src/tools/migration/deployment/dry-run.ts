@@ -133,7 +133,13 @@ async function trialOf(
   const machine = new Machine(directoryServices(directory, migration.machine.services.owner));
   await machine.writeSettings(machine.settingsWith(settingsBefore, { security: config.security }));
   const plan = { ...migration.plan, directory, members, cluster_id: toHex(clusterId) };
-  return { ...migration, plan, machine, job: { ...migration.job, onNote: () => undefined } };
+  return {
+    ...migration,
+    plan,
+    machine,
+    say: () => undefined,
+    job: { ...migration.job, onNote: () => undefined },
+  };
 }
 
 /** Takes a snapshot or, if that is not permitted, copies the member's database between two writes. */

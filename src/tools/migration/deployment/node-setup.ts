@@ -217,7 +217,7 @@ export const scratchDirectoryOf = ({ machine }: Migration): string =>
   nearestDirectory(dirname(machine.dataDirectory()));
 
 async function writeNode(
-  { machine, job }: Migration,
+  { machine, say }: Migration,
   prepared: Prepared,
   store: EtcdStore,
 ): Promise<Omit<Origin, "from">> {
@@ -246,12 +246,12 @@ async function writeNode(
   const originals = new Map([...copies].map(([path, { original }]) => [path, original]));
   if (originals.size > 0 && !machine.services.follow(originals))
     for (const [path, original] of originals)
-      job.onNote(`the node gets a copy of '${original}'; whenever that changes, copy it to '${path}'`);
+      say(`the node gets a copy of '${original}'; whenever that changes, copy it to '${path}'`);
   if (pem !== undefined) {
-    job.onNote(
+    say(
       "kubeadm no longer renews the etcd listener's certificate: kvadm cert renew does; to schedule it, see docs/guides/kubeadm.md, Renew certificates",
     );
-    job.onNote(
+    say(
       "the etcd Pod no longer exists, so a backup job that uses kubectl exec on it will fail: see docs/guides/kubeadm.md, Update backup jobs",
     );
   }

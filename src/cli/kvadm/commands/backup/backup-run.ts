@@ -170,7 +170,7 @@ async function saveCycles(run: Run, everyMs: number, context: RunContext): Promi
   const cycles = new Cycles(context);
   const renewals = new SystemTimers().every(HOLD_RENEWAL_MS, () => void cycles.renewHolds());
   try {
-    const cycle = await (follows ? nextWithRoom(cycles, everyMs, context) : cycles.next());
+    const cycle = await (follows ? nextWithRoom(run, cycles, everyMs, context) : cycles.next());
     if (cycle.lacksKeepRule) context.job.onNote(NO_KEEP_RULE);
     const first = resultOf(context.writer.path, cycle);
     if (!follows) return context.uploads ? await uploadOnce(run, cycle, context.uploads, context) : first;
@@ -281,11 +281,16 @@ function sizeLimitOf({ args }: Run): RoomGauge["limit"] {
 }
 
 /** Takes the next incremental backup once enough disk space is available. */
-async function nextWithRoom(cycles: Cycles, everyMs: number, context: BackupContext): Promise<Cycle> {
+async function nextWithRoom(
+  run: Run,
+  cycles: Cycles,
+  everyMs: number,
+  context: BackupContext,
+): Promise<Cycle> {
   for (let isPaused = false; ; isPaused = true) {
     try {
       const cycle = await cycles.next();
-      if (isPaused) context.job.onNote("disk space is available again; resuming the backup");
+      if (isPaused) print(run, { note: "kvadm: disk space is available again; resuming the backup\n" });
       return cycle;
     } catch (error) {
       if (!(error instanceof NoRoom)) throw error;
@@ -314,7 +319,7 @@ async function follow(run: Run, cycles: Cycles, everyMs: number, context: RunCon
     await rest(everyMs, context);
     await uploads?.beforeCycle(cycles);
     try {
-      const cycle = await nextWithRoom(cycles, everyMs, context);
+      const cycle = await nextWithRoom(run, cycles, everyMs, context);
       if (cycle.full !== undefined || isFailing) printResult(run, resultOf(writer.path, cycle));
       isFailing = false;
     } catch (error) {
