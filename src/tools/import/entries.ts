@@ -89,7 +89,9 @@ function refuseBase64(entries: readonly ImportEntry[], head: string, syntax: Syn
   const detector = new Base64Detector();
   for (const entry of entries) detector.add(entry);
   const { origin } = detector;
-  if (origin === undefined || (origin === "consul" && ENCODING_FIELD.test(head))) return;
+  // The values of kvd's own exports may well be base64.
+  const mayBeExport = syntax === "jsonl" || ENCODING_FIELD.test(head);
+  if (origin === undefined || (origin === "consul" && mayBeExport)) return;
   const what = origin === "etcd" ? "keys and values" : "values";
   throw hinted(
     origin,

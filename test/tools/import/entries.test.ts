@@ -271,7 +271,8 @@ t.test("a reduced dump is refused, and a format decodes it or keeps it unchanged
         const keys = Array.from({ length }, (_, index) => `app/${index}`);
         const pairs = keys.map((key) => ({ key: origin === "etcd" ? btoa(key) : key, value: btoa("one") }));
         const advice = await refusal(shape(pairs));
-        t.match(advice, new RegExp(`--format ${origin} decodes them$`), title);
+        const mayBeExport = origin === "consul" && name.endsWith("Lines");
+        t.match(advice, mayBeExport ? /^accepted$/ : new RegExp(`--format ${origin} decodes them$`), title);
         const format = IMPORT_FORMATS.find((one) => advice.includes(`the format ${one} `));
         t.same(
           (await read(shape(pairs), format)).found,
