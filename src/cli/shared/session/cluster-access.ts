@@ -86,13 +86,18 @@ function refuseMisspelled({ terminal }: Run): void {
   }
 }
 
-/** The variables that give a script's commands or a child process this command's cluster and key. */
+/**
+ * The variables that give a script's commands or a child process this command's cluster and key. Only `--context` lends a
+ * context's key to other endpoints, so otherwise its name is enough.
+ */
 export async function selectionVariables(run: Run): Promise<Readonly<Record<string, string>>> {
+  const { args } = run;
   const { endpoints, keyFile, context } = await namedAccessOf(run);
+  const isPassed = (flag: string): boolean => args.has(flag) || args.has("context");
   return {
-    ...(endpoints && { KVD_ENDPOINTS: endpoints[1] }),
-    ...(keyFile && { KVD_KEY_FILE: resolve(keyFile[1]) }),
-    ...(run.args.has("endpoints") ? { KVD_CONTEXT: NO_CONTEXT } : context && { KVD_CONTEXT: context.name }),
+    ...(endpoints && isPassed("endpoints") && { KVD_ENDPOINTS: endpoints[1] }),
+    ...(keyFile && isPassed("key-file") && { KVD_KEY_FILE: resolve(keyFile[1]) }),
+    ...(args.has("endpoints") ? { KVD_CONTEXT: NO_CONTEXT } : context && { KVD_CONTEXT: context.name }),
   };
 }
 

@@ -114,6 +114,16 @@ t.test("a script or a job inherits the selection", async (t) => {
     const variables = await selectionVariables({ args: new Arguments(options), terminal, argv: [] });
     t.same(await access({}, { ...environment, ...variables }), await access(options, environment));
   }
+  const inherited = await selectionVariables({
+    args: new Arguments({}),
+    terminal: new FakeTerminal(HOME),
+    argv: [],
+  });
+  t.same(
+    await access({ endpoints: "f" }, inherited),
+    ["f", undefined],
+    "the default context's key stays with it",
+  );
 });
 
 t.test("a misspelled variable is refused, but not those of units, jobs and Kubernetes", async (t) => {
