@@ -10,7 +10,9 @@ export function withPrefixClient<T>(run: Run, use: (client: Client) => Promise<T
   const { args } = run;
   const text = args.optionalText("prefix") ?? "";
   return withClient(run, async (client) => {
-    if (!text.includes("*")) return use(client);
+    // Keys such as `certs/*.example.com` may exist only at the requested point in time.
+    const isPast = ["rev", "at", "from"].some((name) => args.has(name));
+    if (!(isPast ? text.endsWith("*") : text.includes("*"))) return use(client);
     const first = { prefix: keyBoundOf(args, text), limit: 1, keysOnly: true, ...readOptionsOf(run) };
     if ((await client.range(first)).items.length > 0) return use(client);
     const fix = text.endsWith("*") ? "omit the trailing * from the prefix" : "a prefix is not a pattern";
