@@ -1,27 +1,33 @@
 import { assert } from "../base/assert.ts";
 import { BALLOT_ZERO, type Ballot } from "../base/ids.ts";
 
+const SLEW_RATE_MAX = 0.01;
 /** An idle leader reports its time once a second. A longer gap is an outage, when leases could not be renewed. */
 const SILENCE_MS_MAX = 1_000;
 
 /**
- * The leader's clock for batch timestamps: cluster time at its first applied entry plus elapsed monotonic time. It never
- * catches up with the wall clock, because running fast would shorten every TTL.
+ * The leader's clock for batch timestamps: cluster time at its first applied entry plus elapsed monotonic time. While it is
+ * ahead of the wall clock it runs 1% slow, because backups take that lead for a wrong clock. It never runs fast to catch
+ * up, which would shorten every TTL.
  */
 export class LeaderClock {
-  readonly #startMs: number;
-  readonly #startedAtMs: number;
+  #timeMs: number;
+  #nowMs: number;
 
   /** If `timeMs` is 0, no timestamps or deadlines exist yet, so the clock starts at wall time. */
   constructor(timeMs: number, nowMs: number, wallMs: number) {
-    this.#startMs = timeMs === 0 ? wallMs : timeMs;
-    this.#startedAtMs = nowMs;
+    this.#timeMs = timeMs === 0 ? wallMs : timeMs;
+    this.#nowMs = nowMs;
   }
 
-  /** The timestamp for a batch proposed now, in integer milliseconds. */
-  stamp(nowMs: number): number {
-    assert(nowMs >= this.#startedAtMs, "the monotonic clock ran backwards");
-    return Math.floor(this.#startMs + (nowMs - this.#startedAtMs));
+  /** The timestamp for a batch proposed now, in integer milliseconds. Never decreases. */
+  stamp(nowMs: number, wallMs: number): number {
+    const elapsedMs = nowMs - this.#nowMs;
+    assert(elapsedMs >= 0, "the monotonic clock ran backwards");
+    const straightMs = this.#timeMs + elapsedMs;
+    this.#timeMs = straightMs - Math.min(elapsedMs * SLEW_RATE_MAX, Math.max(0, straightMs - wallMs));
+    this.#nowMs = nowMs;
+    return Math.floor(this.#timeMs);
   }
 }
 

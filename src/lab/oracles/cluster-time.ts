@@ -1,5 +1,7 @@
 import { demand } from "./violation.ts";
 
+/** The maximum rate at which a leader slows cluster time that is ahead of its wall clock. */
+export const SLEW_MAX = 0.01;
 /** The tolerance for rounding errors. */
 const ROUNDING_MS = 2;
 

@@ -1,5 +1,6 @@
 import type { Slot } from "../../core/base/ids.ts";
 import { getOrSet } from "../maps.ts";
+import { SLEW_MAX } from "../oracles/cluster-time.ts";
 import { demand } from "../oracles/violation.ts";
 import { LEASE_TTL_MS, TTL_MS } from "../workload/drawn-change.ts";
 import { loseMinority } from "./bare-majority.ts";
@@ -68,7 +69,7 @@ async function awaitReplies(world: SwarmWorld, rule: string, withinMs = SERVICE_
 
 /** Checks that all TTLs expire on time, even in an idle cluster (I25). */
 async function awaitExpiries(world: SwarmWorld): Promise<void> {
-  const rateMin = Math.min(...world.plan.clockRates);
+  const rateMin = Math.min(...world.plan.clockRates) * (1 - SLEW_MAX);
   await world.runFor(LIFETIME_MS_MAX / rateMin + ENDING_MS_MAX, () => world.cluster.hasEnded);
   demand(
     world.cluster.hasEnded,

@@ -43,9 +43,10 @@ export class ClusterClock {
   /** This node's best estimate of the current cluster time, in ms. */
   get timeMs(): number {
     const nowMs = this.#clock.nowMs();
-    if (this.#leading !== undefined) return this.#leading.clock.stamp(nowMs);
+    const wallMs = this.#clock.wallMs();
+    if (this.#leading !== undefined) return this.#leading.clock.stamp(nowMs, wallMs);
     // A delayed heartbeat can report a time before that of an applied batch.
-    return Math.max(this.#heard.at(nowMs, this.#clock.wallMs()), this.#state.machine.timeMs);
+    return Math.max(this.#heard.at(nowMs, wallMs), this.#state.machine.timeMs);
   }
 
   /**
@@ -119,7 +120,7 @@ export class ClusterClock {
   stamp(): Stamp | undefined {
     if (this.#leading === undefined) return undefined;
     const wallMs = this.#clock.wallMs();
-    const stampMs = this.#leading.clock.stamp(this.#clock.nowMs());
+    const stampMs = this.#leading.clock.stamp(this.#clock.nowMs(), wallMs);
     return { stampMs, wallMs, stampBallot: this.#leading.ballot };
   }
 

@@ -3,18 +3,29 @@ import type { Ballot } from "../../../src/core/base/ids.ts";
 import { ClusterTimeEstimate, LeaderClock } from "../../../src/core/kv/cluster-time.ts";
 
 t.test(
-  "a leader's clock continues from cluster time, and never catches up with the wall clock",
+  "a leader's clock continues from cluster time, and may slow down for the wall clock, but never speeds up",
   async (t) => {
-    for (const wallMs of [0, 1_000_050, 5_000_000])
-      t.equal(new LeaderClock(1_000_000, 0, wallMs).stamp(80_000), 1_080_000);
+    const behind = new LeaderClock(1_000_000, 0, 5_000_000);
+    t.equal(behind.stamp(10_000, 5_010_000), 1_010_000);
+    const ahead = new LeaderClock(1_000_000, 0, 0);
+    t.equal(ahead.stamp(10_000, 10_000), 1_009_900);
+    const near = new LeaderClock(1_000_000, 0, 999_950);
+    t.equal(near.stamp(10_000, 1_009_950), 1_009_950, "what is within reach is reached");
+    t.equal(near.stamp(20_000, 1_019_950), 1_019_950);
   },
 );
+
+t.test("a wall clock jump does not make timestamps jump", async (t) => {
+  const clock = new LeaderClock(1_000_000, 0, 1_000_000);
+  t.equal(clock.stamp(1000, 9e12), 1_001_000);
+  t.equal(clock.stamp(1000, 0), 1_001_000, "nor does the same moment twice");
+});
 
 t.test("timestamps are integers and never decrease", async (t) => {
   const clock = new LeaderClock(1_000_000, 0.25, 500);
   let last = 0;
   for (let nowMs = 1; nowMs < 100; nowMs += 0.3) {
-    const stamp = clock.stamp(nowMs);
+    const stamp = clock.stamp(nowMs, (nowMs * 7919) % 1000);
     t.ok(Number.isInteger(stamp) && stamp >= last);
     last = stamp;
   }
@@ -22,11 +33,11 @@ t.test("timestamps are integers and never decrease", async (t) => {
 
 t.test("a monotonic clock that runs back is a bug", async (t) => {
   const clock = new LeaderClock(1, 100, 1);
-  t.throws(() => clock.stamp(99), /ran back/);
+  t.throws(() => clock.stamp(99, 1), /ran back/);
 });
 
 t.test("cluster time starts at the wall clock time", async (t) => {
-  t.equal(new LeaderClock(0, 50, 1_700_000_000_000).stamp(60), 1_700_000_000_010);
+  t.equal(new LeaderClock(0, 50, 1_700_000_000_000).stamp(60, 1_700_000_000_010), 1_700_000_000_010);
   t.equal(new ClusterTimeEstimate(0, 0).at(5, 1_700_000_000_000.5), 1_700_000_000_000);
 });
 
