@@ -96,7 +96,7 @@ async function timeToLive(
     ID,
     TTL,
     grantedTTL: secondsOf(lease.ttlMs),
-    keys: keys ? await readableKeys(lease, call) : [],
+    keys: keys ? await allKeys(lease, call) : [],
   };
 }
 
@@ -110,15 +110,24 @@ export async function findLease(id: bigint, { port, options }: EtcdCall, keysAft
   return { lease, revision };
 }
 
+async function allKeys(lease: LeaseItem, call: EtcdCall): Promise<readonly Uint8Array[]> {
+  const readAfter = async (key: Uint8Array) => (await findLease(BigInt(lease.id), call, key)).lease;
+  return readableKeys(lease, await allKeysOf(lease, readAfter), call);
+}
+
 /**
  * The store omits keys that the caller may not read, whereas etcd rejects the request of such a user. In an unencrypted
  * cluster, the node does not know the caller's permissions.
  */
-async function readableKeys(lease: LeaseItem, call: EtcdCall): Promise<readonly Uint8Array[]> {
+function readableKeys(
+  first: LeaseItem,
+  listed: readonly Uint8Array[],
+  call: EtcdCall,
+): readonly Uint8Array[] {
   const { rights } = call.options;
-  const all = await allKeysOf(lease, async (after) => (await findLease(BigInt(lease.id), call, after)).lease);
-  const keys = all.filter((key) => !rights || mayRead(rights, key));
-  const isShort = lease.keys.length < Math.min(lease.keyCount, LEASES_PAGE_MAX) || keys.length < all.length;
+  const keys = listed.filter((key) => !rights || mayRead(rights, key));
+  const isShort =
+    first.keys.length < Math.min(first.keyCount, LEASES_PAGE_MAX) || keys.length < listed.length;
   if (rights?.role === "none" && isShort) throw etcdError("permissionDenied");
   return keys;
 }
@@ -130,7 +139,7 @@ async function list(call: EtcdCall): Promise<LeaseLeasesResponse> {
   const isLimited = rights !== undefined && owner === undefined && leaseOwner(rights, true) !== undefined;
   const check = async ({ id, keyCount }: LeaseItem): Promise<void> => {
     const { lease } = keyCount === 0 ? {} : await findLease(BigInt(id), call);
-    if (lease !== undefined) await readableKeys(lease, call);
+    if (lease !== undefined) readableKeys(lease, lease.keys, call);
   };
   const leases: LeaseStatus[] = [];
   for (let from = 0; ; ) {
