@@ -334,8 +334,10 @@ export interface RestoreOptions extends CompareOptions {
   readonly keepNew?: boolean;
   /** Restores only deleted keys, and leaves existing keys unchanged. */
   readonly ifAbsent?: boolean;
-  /** The TTL for recreated keys. TTLs are not restored from the history, so by default these keys never expire. */
+  /** The TTL for recreated keys. By default, each gets the rest of its own. */
   readonly ttlMs?: number;
+  /** Recreates a key as permanent if the history lacks its TTL, as it may before `kvadm upgrade finish`. */
+  readonly assumeNoTtl?: boolean;
 }
 
 export interface CompactOptions extends ChangeOptions {

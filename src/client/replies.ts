@@ -186,6 +186,8 @@ export type LeaveReason =
   | "kept"
   /** The key's TTL has expired. */
   | "expired"
+  /** The history lacks the key's TTL; see `assumeNoTtl`. */
+  | "ttl_unknown"
   /** Its lease has ended, or it is the key of a lock that was released or lost. */
   | "lease_ended"
   /** The key has since been attached to a new lease. */

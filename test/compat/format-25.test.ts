@@ -1,5 +1,6 @@
 import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
+import { KVCLI } from "../../src/cli/kvcli.ts";
 import { CLUSTER_0_12 } from "../../src/core/base/cluster-version.ts";
 import { opensWhole } from "./encrypted-release.ts";
 
@@ -15,7 +16,20 @@ t.test("all that 0.12.0 stored opens whole", { timeout: 300_000 }, (t) =>
     leaseId: "361492684044137",
     backupSpans: 2,
     nextBackup: { stdout: /saved/, stderr: /^$/ },
-    async checkMore(t, { withKey }) {
+    async checkMore(t, { client, withKey }) {
+      await client.put("undo/session", "", { ttlMs: 600_000 });
+      const { revision } = await client.put("undo/config", "");
+      const undo = async (options = "") => {
+        await client.deleteRange({ prefix: "undo/" });
+        return withKey("admin")(KVCLI, `restore --prefix undo/ --rev ${revision} --yes${options}`);
+      };
+      t.match(
+        await undo(),
+        { status: 2, stderr: /lacks its TTL; add --assume-no-ttl/ },
+        "the upgrade is not finished",
+      );
+      t.match(await undo(" --assume-no-ttl"), { status: 0, stdout: /restored: 2 put/ });
+      await client.deleteRange({ prefix: "undo/" });
       t.match(await withKey("former")(KVADM, "key ls"), { stdout: /^$/, stderr: /revoked/ });
     },
   }),

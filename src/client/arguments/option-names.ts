@@ -136,6 +136,7 @@ const RESTORE: Names<RestoreOptions> = {
   keepNew: "flag",
   ifAbsent: "flag",
   ttlMs: "count",
+  assumeNoTtl: "flag",
 };
 export const PAST_NAMES = { revisions: REVISIONS, diff: DIFF, restore: RESTORE } as const;
 

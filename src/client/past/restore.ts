@@ -77,7 +77,14 @@ export class Restore {
 
   /** Pins both states without changing anything. */
   static async of(source: RestoreSource, options: RestoreOptions): Promise<Restore> {
-    const { seen, keepNew: _keepNew, ifAbsent: _ifAbsent, ttlMs: _ttlMs, ...compared } = options;
+    const {
+      seen,
+      keepNew: _keepNew,
+      ifAbsent: _ifAbsent,
+      ttlMs: _ttlMs,
+      assumeNoTtl: _assumeNoTtl,
+      ...compared
+    } = options;
     if ((options.key ?? options.prefix ?? options.start ?? options.end) === undefined)
       throw misuse(
         "no keys specified; pass a key, a prefix, a start or an end (the prefix '' matches every key)",
@@ -178,15 +185,19 @@ export class Restore {
 
   #reasonToLeave(difference: Difference): LeaveReason | undefined {
     const { key, before, after, author, timeLeftMs, hadNoTtl, hasTtl } = difference;
-    const { ifAbsent, keepNew, only, ttlMs } = this.#options;
+    const { ifAbsent, keepNew, only, ttlMs, assumeNoTtl } = this.#options;
     const isOver = this.from !== undefined && timeLeftMs === 0;
     if (after === undefined) {
       // The lease's owner would hold the lock without knowing it, and so never release it.
       if (before !== undefined && before.leaseId === leaseInKey(key)) return "lease_ended";
-      if (author?.kind !== "expiry") return isOver && ttlMs === undefined ? "expired" : undefined;
-      // A later TTL has removed the key. The record is restored only if it would have outlived that.
-      const leftMs = this.from === undefined ? this.#stillLeftMs(timeLeftMs) : (timeLeftMs ?? 0);
-      return hadNoTtl || leftMs > 0 ? undefined : "expired";
+      if (author?.kind === "expiry") {
+        // The record is restored only if it would have outlived the TTL that removed the key.
+        const leftMs = this.from === undefined ? this.#stillLeftMs(timeLeftMs) : (timeLeftMs ?? 0);
+        return hadNoTtl || leftMs > 0 ? undefined : "expired";
+      }
+      if (ttlMs !== undefined || this.from === undefined || hadNoTtl || before?.leaseId) return undefined;
+      if (timeLeftMs === undefined) return assumeNoTtl ? undefined : "ttl_unknown";
+      return isOver ? "expired" : undefined;
     }
     if (ifAbsent || (keepNew && before === undefined)) return "kept";
     // Never restore a lost lock, because it may have a new holder.

@@ -9,7 +9,7 @@ import { type Clearing, dooms } from "./clearings.ts";
 import type { Expiries } from "./expiries.ts";
 import { ANONYMOUS, type Author, type Authors } from "./history/authors.ts";
 import { arrivalNote, type ChangeRecord, type OpenChange, touchNote } from "./history/change-record.ts";
-import { WALL_MS_MAX } from "./history/event-layout.ts";
+import { NO_EXPIRY_MS } from "./history/event-layout.ts";
 import { cutEvents } from "./history/event-rows.ts";
 import type { KeyHead, KeyInterval, KeyRecord, ListedHead } from "./key-record.ts";
 import { keyText } from "./key-text.ts";
@@ -312,7 +312,7 @@ export class Draft {
       ...(expiry?.kind === "lease" && wideIdOf(this.expiries.lease(expiry.leaseId))),
     };
     this.#noteUndo(key, changed);
-    const replaced = this.#replacedExpiry(key);
+    const replaced = previous && this.#replacedExpiry(key, expiry?.kind !== "ttl");
     if (expiry !== undefined || this.expiries.keyCount > 0) this.expiries.set(keyText(key), expiry);
     this.#note(key, hash, changed, record);
     const previousRevision = previous?.modRevision ?? this.#recall(key);
@@ -342,7 +342,7 @@ export class Draft {
     const revision = this.#takeRevision();
     this.#keyCount--;
     this.#noteUndo(key, changed);
-    const replaced = this.#replacedExpiry(key);
+    const replaced = this.#replacedExpiry(key, false);
     this.expiries.set(text, undefined);
     this.#note(key, hash, changed, undefined);
     this.#setTombstone(text, { table: "tombstones", key, revision });
@@ -403,11 +403,14 @@ export class Draft {
     this.#addEvent(arrivalNote(this.#takeRevision()));
   }
 
-  /** The wall-clock time at which the key's own TTL ends, if the history has to keep that. */
-  #replacedExpiry(key: Uint8Array): number | undefined {
-    if (this.expiries.keyCount === 0 || !hasRule(this.clusterVersion, "replaced-ttls")) return undefined;
-    const expiry = this.expiries.of(keyText(key));
-    return expiry?.kind === "ttl" ? Math.min(this.wallMs + this.#leftMs(expiry), WALL_MS_MAX) : undefined;
+  /** See `ChangeRecord.replacedExpiryMs`. It uses the leader's own clock, because `wallMs` stays ahead after a clock error. */
+  #replacedExpiry(key: Uint8Array, isOrdinaryPut: boolean): number | undefined {
+    const expiry = this.expiries.keyCount === 0 ? undefined : this.expiries.of(keyText(key));
+    if ((isOrdinaryPut && expiry?.kind !== "ttl") || !hasRule(this.clusterVersion, "replaced-ttls"))
+      return undefined;
+    return expiry?.kind === "ttl"
+      ? Math.min(this.#leaderMs + this.#leftMs(expiry), NO_EXPIRY_MS)
+      : NO_EXPIRY_MS;
   }
 
   #leftMs(expiry: Expiry): number {

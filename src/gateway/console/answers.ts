@@ -69,6 +69,7 @@ const REASONS: Readonly<Record<string, string>> = {
   leased: "it belongs to a lease now",
   lease_ended: "its lease has ended, or it is a released lock",
   expired: "it has expired",
+  ttl_unknown: "the history lacks its TTL; use kvcli restore with --ttl or --assume-no-ttl",
   kept: "it was written since",
 };
 

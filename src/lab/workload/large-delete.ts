@@ -108,7 +108,10 @@ export class LargeDelete {
   async #restore(from: number): Promise<void> {
     const { client, prefix } = this.#options;
     let restored = 0;
-    for await (const { action } of (await client.restore({ prefix, from, ...PATIENT })).apply())
+    // The upgrade may be unfinished.
+    for await (const { action } of (
+      await client.restore({ prefix, from, assumeNoTtl: true, ...PATIENT })
+    ).apply())
       if (action === "put") restored++;
     this.#demand("a restore", restored, [this.#keys]);
     this.#demand("a count after a restore", (await client.count({ prefix, ...PATIENT })).count, [this.#keys]);

@@ -31,6 +31,7 @@ const REASONS: Readonly<Record<LeaveReason, string>> = {
   changed: "it has changed since the plan",
   kept: "it exists",
   expired: "its TTL has expired",
+  ttl_unknown: "the history lacks its TTL",
   lease_ended: "its lease has ended, or it is a released lock",
   leased: "it belongs to a lease now",
 };
@@ -66,6 +67,10 @@ export const restoreCommand: Command = {
       describe: "restore only deleted keys, and leave existing ones unchanged",
     },
     ttl: { type: "string", describe: "the TTL of recreated keys; by default each gets the rest of its own" },
+    "assume-no-ttl": {
+      type: "boolean",
+      describe: "recreate a key as permanent if the history lacks its TTL",
+    },
     force: { type: "boolean", describe: "also restore Kubernetes objects that need kvcli kube restore" },
     "dry-run": { type: "boolean", describe: "show the full plan without applying it" },
     yes: { type: "boolean", alias: "y", describe: "restore without confirmation" },
@@ -117,6 +122,7 @@ async function restoreKeys(run: Run, client: Client, keys: KeysOptions, wanted: 
   const how = {
     keepNew: args.flag("keep-new"),
     ifAbsent: args.flag("if-absent"),
+    assumeNoTtl: args.flag("assume-no-ttl"),
     ...newTtlOf(args),
     ...(args.has("only") && { only: args.text("only") }),
     ...(pointInTime && { savedAt: pointInTime }),
@@ -180,6 +186,10 @@ async function showPlan(
   const counts = { put: 0, delete: 0, leave: 0 };
   await report.each(job.plan(), (step) => {
     if (!run.args.flag("force")) refuseKubernetesStep(step, options, "--force");
+    if (step.action === "leave" && step.reason === "ttl_unknown")
+      throw usageError(
+        `nothing was restored: ${showKey(step.difference.key)} was deleted before the upgrade to 0.13.0 was finished, so the history lacks its TTL; add --assume-no-ttl, or --ttl for keys that must expire`,
+      );
     return ++counts[step.action] <= NAMED_KEYS_MAX || isDry ? stepResult(step) : undefined;
   });
   const isCut = !isDry && Object.values(counts).some((count) => count > NAMED_KEYS_MAX);

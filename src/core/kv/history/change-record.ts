@@ -18,7 +18,10 @@ export interface ChangeRecord {
   readonly author?: number;
   /** For a put of an expiring key: the remaining TTL of the key or its lease, in ms. Absent before the upgrade. */
   readonly timeLeftMs?: number;
-  /** If the replaced record had a TTL: when that would have ended, in Unix milliseconds. Absent before format 26. */
+  /**
+   * When the TTL of the replaced record would have ended, in Unix milliseconds, or `NO_EXPIRY_MS`. Absent before format 26,
+   * and in an ordinary put, where neither record has a TTL.
+   */
   readonly replacedExpiryMs?: number;
   /**
    * For a *late removal*, the revision of the range delete that logically deleted the key (`kv/clearings.ts`). Release

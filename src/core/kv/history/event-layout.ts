@@ -29,6 +29,8 @@ const OPTIONAL_FIELD_BYTES = 6;
 const OPTIONAL_FIELD_MAX = 2 ** 48 - 1;
 /** The maximum representable time, in the year 10889. */
 export const WALL_MS_MAX = OPTIONAL_FIELD_MAX;
+/** The `replacedExpiryMs` of a record without a TTL. */
+export const NO_EXPIRY_MS = WALL_MS_MAX;
 
 /** Bytes reserved at the start of each row, so that storage can add its checksum without copying. */
 export const ROW_HEADER_BYTES = 9;

@@ -55,6 +55,11 @@ const RESTORED: readonly Parameter[] = [
     kind: "duration",
     describe: "the time to live of recreated keys; by default each gets the rest of its own",
   },
+  {
+    name: "assume_no_ttl",
+    kind: "flag",
+    describe: "recreates a key as permanent if the history lacks its TTL",
+  },
   { name: "force", kind: "flag", describe: "also restores Kubernetes objects that need kvcli kube restore" },
 ];
 
@@ -78,7 +83,7 @@ const OUTCOME = object({
   steps: list(
     object({
       action: { enum: ["put", "delete", "leave"] },
-      "reason?": { enum: ["changed", "kept", "expired", "lease_ended", "leased"] },
+      "reason?": { enum: ["changed", "kept", "expired", "lease_ended", "leased", "ttl_unknown"] },
       ...LAST_CHANGE,
     }),
   ),
@@ -232,6 +237,7 @@ function planRestore(input: Input): Plan {
     ...(only !== undefined && { only }),
     keepNew: query.flag("keep_new"),
     ifAbsent: query.flag("if_absent"),
+    assumeNoTtl: query.flag("assume_no_ttl"),
     ...newTtlField(query),
   };
   const options = {

@@ -115,6 +115,8 @@ function restoreOf(cluster: Cluster, { from, seen }: RestoreWish, keepNew: boole
     from,
     ...(seen !== undefined && { seen }),
     keepNew,
+    // Kubernetes uses only leases.
+    assumeNoTtl: true,
     signal,
     onProgress,
   });

@@ -5,6 +5,7 @@ import { compacted, type Failure, failure } from "../../../../core/base/errors.t
 import type { Clock } from "../../../../core/base/seams.ts";
 import { badRequest } from "../../../../core/kv/arguments/invalid-reasons.ts";
 import type { ChangeRecord, EventReader } from "../../../../core/kv/history/change-record.ts";
+import { NO_EXPIRY_MS } from "../../../../core/kv/history/event-layout.ts";
 import { PastChanges } from "../../../../core/kv/history/past-changes.ts";
 import { type CountQuery, PastCount } from "../../../../core/kv/history/past-count.ts";
 import { PastDifferences } from "../../../../core/kv/history/past-differences.ts";
@@ -124,14 +125,20 @@ function rangeAnswer(request: RangeRequest, source: PastAnswerSource): PastAnswe
  */
 function replacedLeftMs(record: KeyRecord, next: ChangeRecord, source: PastAnswerSource): number | undefined {
   const { machine, events, clock } = source;
-  const leftUntil = (expiryMs: number): number => Math.max(0, Math.ceil(expiryMs - clock.wallMs()));
+  const leftUntil = (expiryMs: number): number =>
+    expiryMs === NO_EXPIRY_MS ? Number.POSITIVE_INFINITY : Math.max(0, Math.ceil(expiryMs - clock.wallMs()));
+  if (record.leaseId !== 0) return Number.POSITIVE_INFINITY;
   if (next.replacedExpiryMs !== undefined) return leftUntil(next.replacedExpiryMs);
-  const hasPut = record.modRevision > events.compacted && machine.ownedShards.encoded === undefined;
-  if (!hasPut) return hasRule(machine.clusterVersion, "replaced-ttls") ? Number.POSITIVE_INFINITY : undefined;
-  const { wallMs = 0, timeLeftMs } = events.at(next.key, record.modRevision);
-  return timeLeftMs === undefined || record.leaseId !== 0
+  if (events.authorOf(next)?.kind === "expiry") return 0;
+  if (record.modRevision > events.compacted && machine.ownedShards.encoded === undefined) {
+    const { wallMs = 0, timeLeftMs } = events.at(next.key, record.modRevision);
+    return leftUntil(timeLeftMs === undefined ? NO_EXPIRY_MS : wallMs + timeLeftMs);
+  }
+  const isOrdinaryPut =
+    next.record !== undefined && (next.timeLeftMs === undefined || next.record.leaseId !== 0);
+  return isOrdinaryPut && hasRule(machine.clusterVersion, "replaced-ttls")
     ? Number.POSITIVE_INFINITY
-    : leftUntil(wallMs + timeLeftMs);
+    : undefined;
 }
 
 function isList(request: RangeRequest | CountRequest | ListRequest): request is ListRequest {
