@@ -10,7 +10,7 @@ import * as library from "../../src/client/open.ts";
 import { openApiDocument } from "../../src/gateway/http-api/openapi.ts";
 import * as testing from "../../src/tools/dev/test-server.ts";
 
-/** A line for each verb, option, route, parameter and name of the library that 0.12.0 had. Lines are never removed. */
+/** A line for each verb, option, route, parameter and name of the library that 0.12.0 had. */
 const RELEASED = readFileSync("test/compat/surface-0.12.0.txt", "utf8").trimEnd().split("\n");
 
 type Paths = Record<string, Record<string, { parameters?: { in: string; name: string }[] }>>;
