@@ -80,12 +80,16 @@ export function kvcliRestoreCases(t: Test, fixture: BackupFixture): void {
     },
   );
 
-  t.test("a restore warns about TTLs that undoing it would keep", async (t) => {
+  t.test("undoing a restore removes the TTL that the backup gave a key", async (t) => {
     await client.put("mortal", "old", { ttlMs: HOUR_MS });
     await backup("run --to @/mortal");
-    await client.put("mortal", "new");
-    t.match(await restoreKeys("mortal --from @/mortal --yes"), {
-      stderr: /1 of the replaced keys inherited a TTL/,
-    });
+    const { revision } = await client.put("mortal", "new");
+    await restoreKeys("mortal --from @/mortal --yes");
+    t.ok((await client.get("mortal")).timeLeftMs);
+    await restoreKeys(`mortal --rev ${revision} --yes`);
+    t.strictSame(
+      [await client.getText("mortal"), (await client.get("mortal")).timeLeftMs],
+      ["new", undefined],
+    );
   });
 }
