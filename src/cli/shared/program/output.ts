@@ -62,7 +62,7 @@ export function print(run: Run, text: Text): void {
 
 /**
  * Prints a warning, also under `--quiet`. A warning may accompany only a result that is right without it:
- * `test/tidy/warning-table.ts` lists each one with the reason.
+ * `test/tidy/warnings.yaml` lists each one with the reason.
  */
 export function warn({ terminal }: Pick<Run, "terminal">, message: string): void {
   terminal.err(forErrorScreen(terminal, `warning: ${message}\n`));
