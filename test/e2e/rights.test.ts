@@ -52,7 +52,11 @@ async function administer(t: Test, cluster: DevCluster, directory: string): Prom
     "--out",
     keyFile,
   );
-  t.match(await asAdmin(cluster, "key", "rotate", "app", "--out", keyFile), { stderr: /has format 1/ });
+  const rotate = (...options: string[]) =>
+    asAdmin(cluster, "key", "rotate", "app", "--out", keyFile, ...options);
+  t.match(await rotate("--format", "1"), { stderr: /has format 1/ });
+  await rotate();
+  t.match(await asAdmin(cluster, "key", "ls"), { stdout: /^app .* 2$/m }, "a rotation gives the safe format");
   t.match(await run("kvcli", "ls", "--key-file", keyFile), { status: 0, stdout: /^app\/a\n$/ });
   t.match(await run("kvcli", "ls"), { status: 5, stderr: /--context/ });
   const asRoot = [

@@ -38,8 +38,7 @@ async function rotate(run: Run, { id, graceMs, others }: Rotation, checkLock: Lo
   const { out } = filesOf(run);
   const waiting = out === undefined ? undefined : waitingToken(out, id);
   const { admitted, present } = await lookUp(run, id, keyFilesAt(out));
-  // A rotation keeps the format, because the principal's clients may not support another.
-  const format = namedKeyFormat(run) ?? present?.format ?? 2;
+  const format = namedKeyFormat(run) ?? 2;
   if (present?.passwordTag !== undefined && !run.args.flag("keep-password"))
     throw usageError(
       `${id} also has a password, which would stay valid: remove it with kvadm key update ${id} --remove-password, ` +

@@ -114,7 +114,7 @@ export const keyCommand: Command = {
         format: {
           type: "string",
           choices: FORMATS,
-          describe: "the key format; 2 is safe in backups and requires clients 0.3.0 or later [unchanged]",
+          describe: "the key format; 2 is safe in backups and requires clients 0.3.0 or later [2]",
         },
         out: {
           type: "string",
