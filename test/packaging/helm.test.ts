@@ -5,10 +5,14 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { parse, parseAllDocuments } from "yaml";
+import { KVADM } from "../../src/cli/kvadm.ts";
 import { VERSION } from "../../src/core/base/version.ts";
 import { loadConfig } from "../../src/node/settings/config.ts";
+import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { isInstalled } from "../framework/processes/processes.ts";
+import { runWith } from "../framework/processes/run-at.ts";
 import { REPOSITORY } from "../framework/repository.ts";
+import { tempDirectory } from "../framework/scope.ts";
 
 const CHART = join(REPOSITORY, "conf/helm");
 const NEEDS_HELM = { skip: !isInstalled("helm") && "needs helm" };
@@ -216,4 +220,26 @@ t.test("the schema refuses mistakes", NEEDS_HELM, async (t) => {
   };
   for (const [values, stderr] of Object.entries(mistakes))
     t.match(template(values), { status: 1, stderr }, values);
+});
+
+t.test("the jobs' commands succeed in every new pod, and log no token", NEEDS_HELM, async (t) => {
+  const cluster = await startCluster(t, { nodes: 1, isEncrypted: true });
+  const access = { KVD_ENDPOINTS: cluster.endpoints().join(), KVD_KEY_FILE: cluster.keyFile };
+  const jobs = podsOf(OPTIONS)
+    .flatMap(containersOf)
+    .filter(({ command }) => ["key", "cert"].includes(command[1]));
+  t.equal(jobs.length, 4);
+  for (const tmp of [tempDirectory(t), tempDirectory(t)]) {
+    for (const { name, command, args, env } of jobs) {
+      const words = [...command.slice(1), ...args].map((word) => word.replace("=/tmp/", `=${tmp}/`));
+      const own = Object.fromEntries(env.map(({ name, value }: Record<string, string>) => [name, value]));
+      const { status, stdout, stderr } = await runWith(KVADM, words, { ...own, ...access });
+      t.equal(status, 0, `${name} ${stderr}`);
+      t.notMatch(stdout + stderr, /helm-backup\.[\w-]{43}/);
+    }
+    const backup = ["backup", "run", "--name=helm", `--to=${tmp}/backup`];
+    t.has(await runWith(KVADM, backup, { ...access, KVD_KEY_FILE: `${tmp}/backup.key` }), { status: 0 });
+  }
+  const rotate = ["key", "rotate", "helm-backup", "--quiet"];
+  t.has(await runWith(KVADM, rotate, { ...access, KVD_DISCARD_TOKEN: "true" }), { status: 2 });
 });

@@ -30,6 +30,10 @@ spec:
           args: {{ toJson $args }}
           env:
             {{- include "kvd.adminEnv" $ | nindent 12 }}
+            {{- if has "--quiet" $args }}
+            # The first token must not reach the log, and the next container replaces it.
+            - { name: KVD_DISCARD_TOKEN, value: "true" }
+            {{- end }}
           resources:
             {{- toYaml $.Values.backup.resources | nindent 12 }}
           volumeMounts:

@@ -58,7 +58,10 @@ export async function issueKey(
   const token = formatToken(made);
   const { out, cert } = filesOf(run);
   // A user with a certificate or a password can do without the token.
-  if (out === undefined && cert === undefined && !run.args.has("password-file"))
+  const needsToken = cert === undefined && !run.args.has("password-file");
+  // A variable, because the Helm chart also runs older images, which would reject an option.
+  const isUnwanted = verb === "created" && run.terminal.environment["KVD_DISCARD_TOKEN"] === "true";
+  if (out === undefined && needsToken && !isUnwanted)
     refuseDiscardedSecret(run, `the new key of ${id}`, "save it with --out FILE");
   const pem = cert && (await clientCertificate(run, cert, { id, keyTag: keyTagOf(verifierOf(made)) }));
   const write = isRepeatable ? replaceTokenFile : createTokenFile;

@@ -44,7 +44,8 @@ export const keyCommand: Command = {
     {
       usage: "create",
       describe: "create a principal and print its token",
-      details: "The token has the form ID.SECRET and is shown only once.",
+      details:
+        "The token has the form ID.SECRET and is shown only once. To discard it with --quiet, as before a rotation, set KVD_DISCARD_TOKEN=true.",
       options: {
         ...KEY_OPTIONS,
         ...DATA_DIR,
