@@ -7,7 +7,7 @@ import { isRegularFile, readSavedText } from "../../../system/io/private-file.ts
 import type { Run } from "../../shared/program/command.ts";
 import { differs, findsEarlierFile } from "../../shared/syntax/if-missing.ts";
 import { authorityOf, validMsOf } from "./certificate-options.ts";
-import { keptLifetimeMs } from "./due-certificate.ts";
+import { keptClientLifetimeMs } from "./due-certificate.ts";
 
 /** Issues the PEM text for `path`. It keeps the lifetime of the principal's certificate in that file. */
 export async function clientCertificate(
@@ -18,7 +18,7 @@ export async function clientCertificate(
   const authority = await authorityOf(run);
   const old = certificateAt(path);
   const isOwn = old?.subject.split("\n").includes(`CN=${id}`);
-  const keptMs = old && isOwn ? keptLifetimeMs([old, ...authority.trusted]) : undefined;
+  const keptMs = old && isOwn ? keptClientLifetimeMs(old, authority.trusted) : undefined;
   return authority.forClient(id, keyTag, validMsOf(run) ?? keptMs);
 }
 

@@ -27,6 +27,20 @@ export function keptLifetimeMs([own, ...authorities]: readonly X509Certificate[]
   return Math.max(1, Math.round(lifetimeMs / MINUTE_MS)) * MINUTE_MS;
 }
 
+/**
+ * Unlike a node's file, a client's lacks the CA certificate under which it was issued. Once that has been renewed, nothing
+ * tells whether the client's certificate merely ended with it.
+ */
+export function keptClientLifetimeMs(
+  own: X509Certificate,
+  trusted: readonly X509Certificate[],
+): number | undefined {
+  const issuer = trusted.find(
+    (one) => isSignedBy(own, one) && Date.parse(one.validFrom) <= Date.parse(own.validFrom),
+  );
+  return issuer && keptLifetimeMs([own, issuer]);
+}
+
 /** Another CA's certificate is never due, even if `ca.crt` lists that CA, because its clients may trust no other. */
 export function isDue(held: X509Certificate, authority: Authority, withinMs: number): boolean {
   return isSignedBy(held, authority.certificate) && expiryMsOf(held) <= Date.now() + withinMs;
