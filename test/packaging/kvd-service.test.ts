@@ -84,6 +84,11 @@ t.test("the first start and a move schedule the same backup", async (t) => {
     readFileSync(join(ROOT, "scripts/deb/schedule-backup"), "utf8"),
     `BACKUP_OPTIONS=${BACKUP_OPTIONS}'`,
   );
+  t.match(
+    readFileSync(join(ROOT, "src/tools/monitor/backup-findings.ts"), "utf8"),
+    `BACKUP_OPTIONS=${BACKUP_OPTIONS} --encrypt-to`,
+    "the advice to encrypt keeps it",
+  );
 });
 
 t.test("the start waits for the node's own word, and the watchdog for its event loop", async (t) => {

@@ -62,9 +62,11 @@ t.test("an upgrade reports an off-site backup that is no longer uploaded", async
   const textOf = (name: string) => readFileSync(join(REPOSITORY, "scripts/deb", name), "utf8");
   const [definition = ""] = /^report_refused_upload\(\).*?^\}/ms.exec(textOf("postinst")) ?? [];
   const confined = `set -e\n${definition.replaceAll(" /etc/", ` ${root}/etc/`)}\nreport_refused_upload`;
+  mkdirSync(join(root, "etc/kvd"));
+  writeFileSync(join(root, "etc/kvd/backup.env"), "BACKUP_OPTIONS=--follow --every 1m\n");
   const remote = "KVD_BACKUP_REMOTE=offsite:kvd";
   for (const [settings, stderr] of [
-    [remote, /is not uploaded.*--encrypt-to/s],
+    [remote, /is not uploaded.*BACKUP_OPTIONS=--follow .* --encrypt-to/s],
     ["BACKUP_OPTIONS=--follow --remote offsite:kvd", /is not uploaded/],
     ["", /^$/],
     [`${remote}\nBACKUP_OPTIONS=--encrypt-to age1key`, /^$/],
@@ -72,5 +74,27 @@ t.test("an upgrade reports an off-site backup that is no longer uploaded", async
   ] as const) {
     writeFileSync(join(root, "etc/default/kvd-backup"), `${textOf("default-backup")}${settings}\n`);
     t.match(spawnSync("sh", ["-c", confined], { encoding: "utf8" }), { status: 0, stderr }, settings);
+  }
+});
+
+t.test("an upgrade reports an etcd listener that starts to reject an older Patroni", async (t) => {
+  const root = tempDirectory(t);
+  mkdirSync(join(root, "etc/kvd"), { recursive: true });
+  const postinst = readFileSync(join(REPOSITORY, "scripts/deb/postinst"), "utf8");
+  const [definition = ""] = /^report_closed_member_list\(\).*?^\}/ms.exec(postinst) ?? [];
+  const confined = definition
+    .replaceAll(" /etc/", ` ${root}/etc/`)
+    .replace(/setpriv .*? kvd /, `${process.execPath} ${join(REPOSITORY, "bin/kvd")} `);
+  const listener = "etcd:\n  listen: 127.0.0.1:2379\n";
+  for (const [release, settings, stderr] of [
+    ["0.12.0", listener, /Patroni.*etcd.open_member_list: on/s],
+    ["0.12.0", `${listener}  open_member_list: off\n`, /^$/],
+    ["0.12.0", "", /^$/],
+    ["0.13.0", listener, /^$/],
+    ["", listener, /^$/],
+  ] as const) {
+    writeFileSync(join(root, "etc/kvd/kvd.yaml"), `data_dir: ${root}/data\n${settings}`);
+    const script = `set -e\n${confined}\nreport_closed_member_list "${release}"`;
+    t.match(spawnSync("sh", ["-c", script], { encoding: "utf8" }), { status: 0, stderr }, release + settings);
   }
 });

@@ -27,7 +27,7 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   "backup/run/copy-reason.ts": ["--encrypt-to", "--full-every"],
   // Remedies are the product of the doctor.
   "monitor/findings.ts": ["--timeout", "--endpoints", "--group"],
-  "monitor/backup-findings.ts": ["--encrypt-to", "--upload-unencrypted"],
+  "monitor/backup-findings.ts": ["--follow", "--every", "--keep", "--keep-size", "--encrypt-to"],
   "monitor/cluster-findings.ts": ["--at"],
   "monitor/cluster-probe.ts": ["--endpoints", "--key-file"],
   // A hint can only end a message, and these flags stand in the middle of one. The last two are etcd's.

@@ -28,7 +28,7 @@ const METRICS = {
   /** The time up to which the last successful backup is complete. */
   backup_until_ms: "time",
   data_format: "code",
-  /** Whether lmdb runs with kvd's patch. Releases before 0.7.0 have no patch, and lack this metric. */
+  /** Whether lmdb runs with kvd's patch. Always 1 since 0.13.0, but scripts read it, and an older kvadm takes its absence for 0. */
   engine_mended: "flag",
   /** Whether the host has the directory in which `kvadm cluster secure` stores the admin key and the CA. */
   admin_directory: "flag",
@@ -123,6 +123,8 @@ const METRICS = {
   etcd_dropped_connections: "count",
   etcd_open_calls: "count",
   etcd_held_bytes: "bytes",
+  /** Present while the node rejects member list requests over JSON that have no login. */
+  etcd_member_list_refused: "flag",
   etcd_rss_bytes: "bytes",
   etcd_cpu_ms: "ms",
 } as const satisfies Record<string, Unit>;

@@ -21,8 +21,8 @@ const OBSTACLES: Readonly<Record<Obstacle, Pick<Finding, "evidence" | "consequen
     evidence: "is not uploaded, because it is unencrypted",
     consequence: "recent changes would not survive the loss of all machines",
     remedy:
-      "on its host, add --encrypt-to KEY to BACKUP_OPTIONS in /etc/default/kvd-backup, or --upload-unencrypted to accept the risk; " +
-      "then: systemctl restart kvd-backup",
+      "in /etc/default/kvd-backup on its host, set BACKUP_OPTIONS=--follow --every 1m --keep 7d --keep-size 20% --encrypt-to KEY " +
+      "(keep any options of your own), or accept the risk with KVD_BACKUP_UPLOAD_UNENCRYPTED=true; then: systemctl restart kvd-backup",
   },
 };
 

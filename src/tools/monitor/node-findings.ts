@@ -69,6 +69,7 @@ export function nodeFindings(member: Answered, known?: Degradation["cause"]): re
     ...longLog(member, measures),
     ...clientExpiry(member, measures),
     ...unencryptedEtcd(member, measures),
+    ...refusedMemberList(member),
     ...gatewayFindings(member),
     ...expiries(member, measures),
     ...previousAuthority(member, measures),
@@ -319,6 +320,7 @@ function nodeWarnings(member: Answered): readonly Finding[] {
 export function statusWarnings(answered: readonly Answered[]): readonly string[] {
   const all = [
     ...answered.flatMap(nodeWarnings),
+    ...answered.flatMap(refusedMemberList),
     ...certificateFindings(answered),
     ...obstacleFindings(answered),
   ];
@@ -341,6 +343,20 @@ function clientExpiry({ name }: Answered, measures: NodeMeasures): readonly Find
       consequence: "after that date, the node refuses that client",
       remedy:
         "renew it with kvadm cert issue or your own CA, and restart the client; with etcd.external, kubeadm does not renew it",
+    },
+  ];
+}
+
+/** Only advice, because anyone who reaches the port can cause it. */
+function refusedMemberList({ name, status }: Answered): readonly Finding[] {
+  if (!hasMetric(status.measures, "etcd_member_list_refused")) return [];
+  return [
+    {
+      severity: "advice",
+      subject: name,
+      evidence: "it rejects an etcd client that lists the members without logging in",
+      consequence: "Patroni before 4.1.1 cannot connect",
+      remedy: "for Patroni before 4.1.1, set etcd.open_member_list: on, and restart each node",
     },
   ];
 }

@@ -40,6 +40,8 @@ const LOCAL_METHODS = new Set(["Watch", "Snapshot", "Hash", "HashKV", "Defragmen
 const QUEUED_METHODS = new Set(["Lock", "Campaign"]);
 /** Methods that require etcd's root role. */
 const ROOT_METHODS = new Set(["Compact", "Hash", "HashKV", "Defragment", "MoveLeader", "AuthStatus"]);
+/** How long the status reports a rejected member list request. Patroni repeats it every few seconds. */
+const REFUSAL_SHOWN_MS = 60_000;
 
 type Handler = (requests: unknown, call: EtcdCall) => Promise<Fields> | AsyncIterable<Fields>;
 
@@ -62,6 +64,8 @@ export class Calls {
   readonly #strangers = new Set<OpenCall>();
   readonly #healthChecks = new HealthChecks();
   #isStopping = false;
+  /** When a member list request over JSON was rejected for lack of a login, unless a later one was served. */
+  #listRefusedMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: CallsOptions) {
     this.sentAway = new SentAway(options.clock);
@@ -74,7 +78,9 @@ export class Calls {
   }
 
   get statusMetrics(): readonly MetricEntry[] {
+    const isRefusing = this.#options.clock.nowMs() - this.#listRefusedMs < REFUSAL_SHOWN_MS;
     return [
+      ...(isRefusing ? [["etcd_member_list_refused", 1] as const] : []),
       ["etcd_open_calls", this.#open.size],
       ["etcd_held_bytes", this.#context.heldBytes],
       ...this.counts.statusMetrics,
@@ -141,14 +147,13 @@ export class Calls {
     const { callers, firstRevision, node } = this.#options;
     const { exchange } = call;
     const { method, peer, token } = exchange;
+    const isJsonList = method.name === "MemberList" && exchange.isJson;
     try {
       const handler = this.#handlerOf(exchange);
       this.#sendAwayIfDue(exchange);
       // Only the node knows whether an unencrypted listener requires authentication.
       if (node.view === undefined) await node.look();
-      const isOpen =
-        OPEN_METHODS.has(method.name) ||
-        (method.name === "MemberList" && exchange.isJson && callers.hasOpenMemberList);
+      const isOpen = OPEN_METHODS.has(method.name) || (isJsonList && callers.hasOpenMemberList);
       const known = isOpen ? (callers.unchecked(peer) ?? callers.stranger) : callers.known(peer, token);
       if (known === callers.stranger) this.#addStranger(call);
       call.caller = known ?? (await callers.authenticate(peer, token, true));
@@ -163,9 +168,12 @@ export class Calls {
       if (!isConfirmed && !isReport) await this.#confirmCaller(call, requests);
       call.refuseRevoked();
       if (exchange.isJson) callers.checkForJson(peer);
+      if (isJsonList) this.#listRefusedMs = Number.NEGATIVE_INFINITY;
       if (method.streams === "none") call.end(await this.#answer(call, handler, requests));
       else await this.#stream(call, handler(requests, call) as AsyncIterable<Fields>);
     } catch (error) {
+      if (isJsonList && isEtcdError(toEtcdError(error), "userEmpty"))
+        this.#listRefusedMs = this.#options.clock.nowMs();
       if (!call.isOver) call.end(this.#explained(error, call));
       if (call.caller === callers.stranger) this.#addStranger(call);
     }

@@ -60,6 +60,14 @@
       until: kvd_installed.stderr | default('') is not search('frontend lock')
       retries: "{{ kvd_tries }}"
 
+    # apt may pass the package's stderr on as stdout.
+    - name: Show the package's notices
+      ansible.builtin.debug: { msg: "{{ kvd_notices }}" }
+      vars:
+        kvd_notices: >-
+          {{ (kvd_installed.stdout_lines | default([]) + kvd_installed.stderr_lines | default([])) | select('match', 'kvd: ') | list }}
+      when: kvd_notices | length > 0
+
 - name: Write the settings
   ansible.builtin.template:
     src: "{{ kvd_settings }}"

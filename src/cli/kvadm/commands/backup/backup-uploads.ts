@@ -72,7 +72,7 @@ export class Uploads {
       await this.#report.send(OBSTACLE_MS.unencrypted, job.signal);
       throw new ProgramError(
         `nothing is uploaded, because anyone who can read '${this.remote.name}' could read all data: ` +
-          "pass --encrypt-to, or --upload-unencrypted to accept that",
+          "pass --encrypt-to, or accept that with KVD_BACKUP_UPLOAD_UNENCRYPTED=true",
         { reason: "unsafe", code: "unencrypted_upload" },
       );
     }

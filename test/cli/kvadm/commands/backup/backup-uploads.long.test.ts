@@ -84,7 +84,7 @@ t.test("an unencrypted backup is saved, but uploaded only on request", WITH_RCLO
   t.match(await run(`kvadm backup run ${options}`, BY_DEFAULT), {
     status: 8,
     stdout: /the backup is current/,
-    stderr: /nothing is uploaded.*--encrypt-to, or --upload-unencrypted/,
+    stderr: /nothing is uploaded.*--encrypt-to, or .*KVD_BACKUP_UPLOAD_UNENCRYPTED=true/,
   });
   t.match(await run("kvadm backup status"), { status: 7, stdout: /exposed@clear .* unencrypted/ });
   t.match((await run("kvadm status")).stdout, /exposed@clear is not uploaded.*--encrypt-to/s);
