@@ -157,6 +157,10 @@ export async function runSingleNode(site: Site): Promise<void> {
     assert.equal(await run("kvcli get -o raw greeting"), "hello");
   };
   await run(`rm -rf /var/backups/kvd; ${INSTALL}; ${security("plain")}; systemctl start kvd`);
+  assert.match(
+    await run("kvadm doctor || true"),
+    /advice +cluster: .*open to every account.*security:\s+auto/s,
+  );
   await run(`kvcli set greeting hello; ${security("auto")}; systemctl restart kvd`);
   assert.equal(await run(asNobody), "hello");
   await assert.rejects(run("kvadm doctor"), /warning +cluster: .*open to every account/);

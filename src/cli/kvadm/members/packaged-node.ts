@@ -4,7 +4,7 @@ import type { Finding } from "../../../tools/monitor/findings.ts";
 import type { PolledMember } from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
-import { PACKAGED_SETTINGS, SETTINGS_DIRECTORY } from "../../shared/session/local-node.ts";
+import { PACKAGED_SETTINGS, SETTINGS_DIRECTORY, settingIn } from "../../shared/session/local-node.ts";
 
 /** The package script that installs a node file at startup. */
 const FIRST_START = "/usr/lib/kvd/first-start";
@@ -41,18 +41,20 @@ export async function unusedNodeFiles(run: Run): Promise<readonly Finding[]> {
     }));
 }
 
-/** Only advice without the package, because clusters for development are unencrypted on purpose. */
+/** Only advice without the package, or with `security: plain`, because such clusters are unencrypted on purpose. */
 export async function openCluster(run: Run, members: readonly PolledMember[]): Promise<readonly Finding[]> {
   if (!members.some(({ status }) => status?.measures?.settings.get("security") === "plain")) return [];
   const isInstalled = await isPackaged(run);
+  const isChosen = isInstalled && (await settingIn(PACKAGED_SETTINGS, "security")) === "plain";
+  const first = isChosen ? `set security: auto in ${PACKAGED_SETTINGS}, ` : "";
   return [
     {
-      severity: isInstalled ? "warning" : "advice",
+      severity: isInstalled && !isChosen ? "warning" : "advice",
       subject: "cluster",
       evidence: "it is unencrypted, and open to every account on its machine",
       consequence: "any local user can read and change all keys without authentication",
       remedy: isInstalled
-        ? "give its clients keys with kvadm key create, run kvadm cluster secure --address HOST, and then systemctl restart kvd"
+        ? `${first}give its clients keys with kvadm key create, run kvadm cluster secure --address HOST, and then systemctl restart kvd`
         : "unless it is for development, run kvadm cluster secure --out DIR",
     },
   ];

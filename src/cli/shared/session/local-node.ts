@@ -20,7 +20,8 @@ export interface LocalNode {
 /** Locates the data directory as the daemon does, falling back to the package's default. */
 export async function localNodeOf({ environment }: Terminal): Promise<LocalNode | undefined> {
   const { KVD_SERVER_DATA_DIR: named, KVD_CONFIG: settings } = environment;
-  const directory = named || (await directoryIn(settings || PACKAGED_SETTINGS)) || PACKAGED_DIRECTORY;
+  const directory =
+    named || (await settingIn(settings || PACKAGED_SETTINGS, "data_dir")) || PACKAGED_DIRECTORY;
   if (!existsSync(directory)) return undefined;
   // These parts are loaded lazily, so that commands on other machines start faster.
   const { readContact } = await import("../../../node/settings/contact.ts");
@@ -48,12 +49,13 @@ export function ownAddresses(): readonly string[] {
   return Object.values(networkInterfaces()).flatMap((own) => own?.map(({ address }) => address) ?? []);
 }
 
-async function directoryIn(settings: string): Promise<string | undefined> {
+/** Reads one setting without validating the file. */
+export async function settingIn(settings: string, key: "data_dir" | "security"): Promise<string | undefined> {
   try {
     const text = readFileSync(settings, "utf8");
     const { readYaml } = await import("../../../system/files/yaml-file.ts");
-    const directory = readYaml(text).document.get("data_dir");
-    return typeof directory === "string" ? directory : undefined;
+    const value = readYaml(text).document.get(key);
+    return typeof value === "string" ? value : undefined;
   } catch {
     // Most users cannot read the configuration, and most machines have none.
     return undefined;

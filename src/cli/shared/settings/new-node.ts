@@ -31,7 +31,7 @@ import { SystemRandom } from "../../../system/io/system-random.ts";
 import { listenAddress } from "../../../system/text/listen-address.ts";
 import { checkedPath } from "../../../system/text/path-text.ts";
 import type { Run } from "../program/command.ts";
-import { PACKAGED_DIRECTORY } from "../session/local-node.ts";
+import { PACKAGED_DIRECTORY, PACKAGED_SETTINGS, settingIn } from "../session/local-node.ts";
 import { configOf } from "./config-options.ts";
 
 /** Validates the text of a node file or cluster file before parsing. Throws to reject it. */
@@ -51,7 +51,7 @@ export const NODE_OPTIONS: Readonly<Record<string, Options>> = {
   node: { type: "string", describe: "this node's name in the cluster file" },
   single: {
     type: "boolean",
-    describe: "create a single-node cluster; it is encrypted with --config or in the package's directory",
+    describe: "create a single-node cluster; it is encrypted if it has settings, unless security is plain",
   },
   listen: { type: "string", describe: "with --single: the node's IP:PORT [127.0.0.1:7400]" },
   "data-dir": { type: "string", describe: "the directory to create; or KVD_SERVER_DATA_DIR" },
@@ -199,9 +199,18 @@ export async function locationOf(run: Run): Promise<NodeLocation> {
   return {
     directory,
     listen: args.optionalText("listen") ?? configured ?? `127.0.0.1:${DEFAULT_PORT}`,
-    isEncrypted:
-      config === undefined ? resolve(directory) === PACKAGED_DIRECTORY : config.security !== "plain",
+    isEncrypted: (config?.security ?? (await securityAt(run, directory))) !== "plain",
   };
+}
+
+/** The setting with which the daemon will open this directory. One that no settings name is for a trial. */
+async function securityAt({ terminal }: Run, directory: string): Promise<string> {
+  const { KVD_SERVER_SECURITY: named, KVD_CONFIG: file } = terminal.environment;
+  if (named) return named;
+  const settings = file || PACKAGED_SETTINGS;
+  const own = [PACKAGED_DIRECTORY, await settingIn(settings, "data_dir")];
+  if (!own.includes(resolve(directory))) return "plain";
+  return (await settingIn(settings, "security")) ?? "encrypted";
 }
 
 async function readPlan(path: string, crypto: Crypto, check?: FileCheck): Promise<ClusterPlan> {

@@ -98,3 +98,18 @@ t.test("a cluster does not replace one whose admin key is lost", async (t) => {
   });
   t.notOk(existsSync(at("heir")));
 });
+
+t.test("without --config, a single node follows the settings that the daemon will read", async (t) => {
+  const KVD_CONFIG = at("single.yaml");
+  for (const [name, text, environment, isEncrypted] of [
+    ["trial", "", {}, false],
+    ["variable", "", { KVD_SERVER_SECURITY: "encrypted" }, true],
+    ["file", "security: auto", { KVD_CONFIG }, true],
+    ["plain-file", "security: plain", { KVD_CONFIG }, false],
+    ["plain-variable", "security: auto", { KVD_CONFIG, KVD_SERVER_SECURITY: "plain" }, false],
+  ] as const) {
+    writeFileSync(KVD_CONFIG, `data_dir: ${at(name)}\n${text}\n`);
+    t.has(await runWith(KVD, ["init", "--single", "--data-dir", at(name)], environment), { status: 0 });
+    t.equal(existsSync(at(name, "keys")), isEncrypted, name);
+  }
+});
