@@ -256,6 +256,9 @@ export class DevCluster {
     const own = ["--data-dir", entry.dir, "--listen", entry.endpoint, "--security", "auto"];
     if (existsSync(this.traceDir)) own.push("--trace", join(this.traceDir, `${id}.jsonl`));
     if (entry.etcd !== undefined) own.push("--etcd-listen", entry.etcd);
+    // Developers try their clients' logins here, and have no data to protect.
+    if (entry.etcd !== undefined && !this.#startArguments.includes("--etcd-partial-auth"))
+      own.push("--etcd-partial-auth", "on");
     const args = ["start", ...own, "--http-listen", entry.http, ...this.#startArguments];
     const process = startDaemon(args, entry.log);
     this.#entries = this.#entries.map((other) => (other.id === id ? { ...entry, process } : other));

@@ -19,8 +19,7 @@ export interface NewStore {
 /** A node of kvd with an open etcd listener. Its data is in a new directory below `parent`. */
 export async function newKvd(parent: string): Promise<NewStore> {
   const dir = mkdtempSync(join(parent, "kvd-"));
-  const startArguments = ["--etcd-partial-auth", "on"];
-  const cluster = await DevCluster.up({ dir, nodes: 1, hasEtcdApi: true, startArguments });
+  const cluster = await DevCluster.up({ dir, nodes: 1, hasEtcdApi: true });
   const [url = ""] = cluster.etcdUrls();
   return whenServing(new URL(url).host, dir, () => cluster.down());
 }

@@ -60,13 +60,13 @@ function authMethods(store: Store, callers: Callers): Methods<"Auth"> {
     },
     async AuthEnable(_, call) {
       const table = await store.readAsAdmin(call);
+      // An encrypted cluster also stores the flag, because an etcd restored from its snapshot relies on it.
+      if (table.isAuthEnabled) return store.reply(call);
       if (callers.openPort !== undefined)
         throw new EtcdError(
           "FailedPrecondition",
           `kvd: authentication would not protect the data, because ${callers.openPort}; to protect only the etcd API, set etcd.partial_auth`,
         );
-      // An encrypted cluster also stores the flag, because an etcd restored from its snapshot relies on it.
-      if (table.isAuthEnabled) return store.reply(call);
       const root = table.get(ROOT);
       if (root === undefined) throw etcdError("rootUserMissing");
       // etcdctl handles this error by granting the role, and scripts rely on that.

@@ -1,5 +1,7 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { roleNameProblem } from "../../../../src/core/kv/access/access-change.ts";
+import { DevCluster } from "../../../../src/tools/dev/cluster.ts";
 import { ownEtcdApi, sharedEtcdApi } from "../../../framework/etcd/shared-etcd-api.ts";
 
 t.test("the role root leaves its users when it is deleted, but not when the delete fails", async (t) => {
@@ -27,15 +29,46 @@ t.test("a name that kvd cannot store is refused with the reason", async (t) => {
     });
 });
 
-t.test("auth enable fails in an unencrypted cluster, whose other ports would stay open", async (t) => {
-  const { etcd } = await sharedEtcdApi(t);
-  await t.rejects(etcd.call("Auth.AuthEnable", {}), {
-    code: "FailedPrecondition",
-    message: /would not protect the data.*kvadm cluster secure/,
-  });
-});
+const STRICT = ["--etcd-partial-auth", "off"];
+
+t.test(
+  "auth enable fails in an unencrypted cluster, unless it is for development or has it enabled",
+  async (t) => {
+    const { etcd, cluster, url } = await ownEtcdApi(t, { startArguments: STRICT });
+    await t.rejects(etcd.call("Auth.AuthEnable", {}), {
+      code: "FailedPrecondition",
+      message: /would not protect the data.*kvadm cluster secure/,
+    });
+    const post = (path: string, body = {}, headers = {}) =>
+      fetch(`${url}/v3/${path}`, { method: "POST", body: JSON.stringify(body), headers });
+    const restartWith = async (startArguments: readonly string[]) => {
+      await DevCluster.open({ dir: cluster.dir }).down();
+      await DevCluster.up({ dir: cluster.dir, hasEtcdApi: true, startArguments });
+    };
+    const root = { name: "root", password: "secret" };
+    await etcd.call("Auth.UserAdd", root);
+    await etcd.call("Auth.UserGrantRole", { user: "root", role: "root" });
+    await restartWith([]);
+    t.equal((await post("auth/enable")).status, 200);
+    await restartWith(STRICT);
+    const { token } = (await (await post("auth/authenticate", root)).json()) as { token: string };
+    t.equal((await post("auth/enable", {}, { authorization: token })).status, 200);
+
+    const untilAdvised = async (isAdvised: boolean) => {
+      while (/etcd\.open_member_list: on/.test((await cluster.kvadm("status")).stdout) !== isAdvised)
+        await sleep(100);
+    };
+    t.notOk((await post("cluster/member/list")).ok);
+    await t.resolves(untilAdvised(true), "the status explains a rejected member list");
+    t.ok((await post("cluster/member/list", {}, { authorization: token })).ok);
+    await t.resolves(untilAdvised(false), "but not to a client that then logs in");
+  },
+);
 
 t.test("auth enable fails on an encrypted node that serves HTTP without authentication", async (t) => {
-  const { etcd } = await ownEtcdApi(t, { isEncrypted: true, startArguments: ["--http-auth", "off"] });
+  const { etcd } = await ownEtcdApi(t, {
+    isEncrypted: true,
+    startArguments: [...STRICT, "--http-auth", "off"],
+  });
   await t.rejects(etcd.call("Auth.AuthEnable", {}), { message: /because this node has http.auth: off/ });
 });
