@@ -43,7 +43,7 @@ export class MigratingStore {
 
   static async up(dir: string, security?: Security): Promise<MigratingStore> {
     await DevCluster.create({ dir, names: ["n1"], isEncrypted: security !== undefined });
-    const kvd = DevCluster.open({ dir, startArguments: security?.kvdFlags ?? ["--etcd-partial-auth", "on"] });
+    const kvd = DevCluster.open({ dir, startArguments: security?.kvdFlags ?? [] });
     await kvd.enableEtcdApi();
     const flags = [`--quota-backend-bytes=${2 ** 33}`, "--heartbeat-interval=20", "--election-timeout=200"];
     flags.push(...(security?.etcdFlags ?? []));
@@ -67,7 +67,16 @@ export class MigratingStore {
       ? [`--node-file=${dirname(keyFile)}/n1.node`]
       : [`--cluster=${dir}/cluster.yaml`, "--node=n1"];
     const hash = source === "member" ? ["--skip-hash-check"] : [];
-    await run([...KVADM, "snapshot", "restore", file, ...hash, ...node, `--data-dir=${dir}/n1`]);
+    await run([
+      ...KVADM,
+      "snapshot",
+      "restore",
+      file,
+      ...hash,
+      ...node,
+      "--allow-wider-access",
+      `--data-dir=${dir}/n1`,
+    ]);
     this.kvd.start("n1");
     this.client = this.#connect(this.kvd.etcdUrls());
     await until(

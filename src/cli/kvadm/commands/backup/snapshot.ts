@@ -1,7 +1,7 @@
 import { tmpdir } from "node:os";
 import { toHex } from "../../../../core/base/bytes.ts";
 import { newIncarnation } from "../../../../core/base/incarnation.ts";
-import { usageError } from "../../../../core/base/program-error.ts";
+import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
 import { shownPrincipals } from "../../../../core/kv/state.ts";
 import { formatNodeKeys } from "../../../../node/settings/node-keys-text.ts";
@@ -87,6 +87,10 @@ const restoreSnapshot: Command = {
     ...ADMIN_KEY_OPTION,
     ...ETCD_FILE_OPTIONS,
     ...ifMissingOption("the directory holds this node, restored from this snapshot"),
+    "allow-wider-access": {
+      type: "boolean",
+      describe: "restore into an unencrypted cluster even if the etcd snapshot has authentication enabled",
+    },
     "after-loss": {
       type: "boolean",
       describe: "skip revisions used after the etcd snapshot was saved; always done for kvd snapshots",
@@ -178,6 +182,7 @@ function contentOfKvd({ identity }: NewNode, source: SnapshotSource): Content {
 
 function contentOfEtcd(run: Run, node: NewNode, store: EtcdStore): Content {
   demandIntact(run, store.file);
+  if (store.auth.isEnabled && node.keys === undefined && mustCreate(run, node)) refuseWiderAccess(run);
   const [{ genesis }, crypto] = [node.identity, new SystemCrypto()];
   const users = () => usersOfEtcd(store.principals);
   const admin = mustCreate(run, node) ? installedAdmin(run, node, users()) : undefined;
@@ -188,6 +193,14 @@ function contentOfEtcd(run: Run, node: NewNode, store: EtcdStore): Content {
   const hash = crypto.sha256(store.hash);
   const skipping = restoredState({ ...state, manifest: { ...state.mark, hash } }, genesis, crypto);
   return { state: skipping, snapshot: { hash }, users };
+}
+
+function refuseWiderAccess({ args }: Run): void {
+  if (args.flag("allow-wider-access")) return;
+  const message =
+    "nothing was restored, because this etcd required authentication, and an unencrypted cluster serves every local user on its own port: " +
+    "use --node-file with a file from kvadm cluster new --out, or add --allow-wider-access to protect only the etcd API";
+  throw new ProgramError(message, { reason: "unsafe", code: "looser" });
 }
 
 function mustCreate({ args }: Run, { directory }: NewNode): boolean {

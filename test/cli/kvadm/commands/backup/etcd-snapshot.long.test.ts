@@ -14,6 +14,7 @@ import { authBuckets } from "../../../../../src/tools/migration/snapshot/auth-bu
 import { revisionKey } from "../../../../../src/tools/migration/snapshot/buckets.ts";
 import { snapshotOf } from "../../../../framework/etcd/bolt-files.ts";
 import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
+import { tempDirectory } from "../../../../framework/scope.ts";
 
 const LONG = "k".repeat(KEY_BYTES_MAX + 1);
 
@@ -102,6 +103,17 @@ t.test("a state whose users have changed passes the check of its rows", async (t
   const users = [{ name: "ada", passwordHash: "", roles: [] }];
   const auth = authBuckets({ isEnabled: false, revision: 2, users, roles: [] });
   t.match(await run("restore", await snapshotOf({ meta: [], key: [], ...auth })), { status: 0 });
+});
+
+t.test("data that required authentication is not restored into an unencrypted cluster", async (t) => {
+  const users = [{ name: "root", passwordHash: "", roles: ["root"] }];
+  const auth = authBuckets({ isEnabled: true, revision: 2, users, roles: [] });
+  const file = await snapshotOf({ meta: [], key: [], ...auth });
+  t.match(await run("restore", file), { status: 8, stderr: /--allow-wider-access/, made: "nothing" });
+  t.match(await run("restore", file, "--allow-wider-access"), { status: 0 });
+  const settings = join(tempDirectory(t), "kvd.yaml");
+  writeFileSync(settings, "data_dir: /unused\nsecurity: encrypted\n");
+  t.match(await run("restore", file, "--config", settings), { status: 0 });
 });
 
 t.test("no user is dropped or replaced in silence", async (t) => {
