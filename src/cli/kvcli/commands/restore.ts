@@ -188,7 +188,8 @@ async function showPlan(
     if (!run.args.flag("force")) refuseKubernetesStep(step, options, "--force");
     if (step.action === "leave" && step.reason === "ttl_unknown")
       throw usageError(
-        `nothing was restored: ${showKey(step.difference.key)} was deleted before the upgrade to 0.13.0 was finished, so the history lacks its TTL; add --assume-no-ttl, or --ttl for keys that must expire`,
+        `nothing was restored: ${showKey(step.difference.key)} was deleted before the upgrade to 0.13.0 was finished, ` +
+          "so the history lacks its TTL; add --assume-no-ttl, or --ttl for keys that must expire",
       );
     return ++counts[step.action] <= NAMED_KEYS_MAX || isDry ? stepResult(step) : undefined;
   });
