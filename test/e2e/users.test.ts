@@ -149,7 +149,7 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
     const at = new Date().toISOString();
     await admin.call("Auth.UserChangePassword", { name: "ada", password: "third" });
     await kvadm(["backup", "run", "--to", path("backup")]);
-    const { stdout } = await runProgram("kvadm", [
+    const { stderr } = await runProgram("kvadm", [
       "backup",
       "restore",
       path("backup"),
@@ -157,8 +157,9 @@ t.test("the users of an encrypted cluster", { timeout: 600_000 }, async (t) => {
       at,
       "--out",
       path("old"),
+      "-q",
     ]);
-    t.match(stdout, /omitted .* changed later: ada;/);
+    t.match(stderr, /warning: omitted .* changed later: ada;/);
   });
 
   await t.test("a restore omits the users that have lost a permission, also through a role", async (t) => {

@@ -15,6 +15,8 @@ cli/kvadm/commands/backup/backup-uploads.ts:
   the upload is retried: the local backup continues, and the cluster monitors the remote
 cli/kvadm/commands/backup/backup.ts:
   have their old access again: --no-without-revoked asks for that
+  omitted because they were revoked: a restore must not revive access that was withdrawn
+  whose last key is newer: the state at that time has no valid key for them
 cli/kvadm/commands/backup/compact-history.ts:
   --force discards: --force asks for that
 cli/kvadm/commands/backup/compact.ts:

@@ -232,6 +232,16 @@ async function restore(run: Run): Promise<Result> {
       run,
       `these principals have their old access again, although it was revoked or changed later: ${names}`,
     );
+  else if (revoked.length > 0)
+    warn(
+      run,
+      `omitted because they were revoked or changed later: ${names}; --no-without-revoked restores their old access`,
+    );
+  if (lacking > 0)
+    warn(
+      run,
+      `principals whose last key is newer than this state: ${lacking}; create them again with kvadm key create`,
+    );
   return {
     kind: "backup_restore",
     json: {
@@ -247,12 +257,6 @@ async function restore(run: Run): Promise<Result> {
       ageMs < 0
         ? "that time is ahead of this machine's clock\n"
         : `this state is ${showDuration(ageMs)} old\n`,
-      !hasRevoked && revoked.length > 0
-        ? `omitted because they were revoked or changed later: ${names}; --no-without-revoked restores their old access\n`
-        : "",
-      lacking > 0
-        ? `principals whose last key is newer than this state: ${lacking}; create them again with kvadm key create\n`
-        : "",
       "generate node files: kvadm cluster new ... --out DIR\n",
       "  if you still have the old cluster's admin.key and CA, add --replaces OLD-DIR to keep them valid\n",
       `create each node of the new cluster from this file with: kvadm snapshot restore ${file} ...\n`,
