@@ -1,6 +1,7 @@
 import { gzipSync } from "node:zlib";
 import { usageError } from "../../../../core/base/program-error.ts";
 import { WholeFile } from "../../../../system/files/whole-file.ts";
+import { refuseUrl } from "../../../../tools/backup/format/backup-directory.ts";
 import { type Bundle, gatherBundle } from "../../../../tools/diagnosis/bundle.ts";
 import { type TarFile, tarOf } from "../../../../tools/diagnosis/tar.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
@@ -9,6 +10,7 @@ import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { refuseRemote } from "../../../shared/syntax/backup-options.ts";
 
 /** `kvadm bundle [FILE]`: collects diagnostics for a support request. */
 export const bundleCommand: Command = {
@@ -52,6 +54,8 @@ async function bundle(run: Run): Promise<Result | ExitCode> {
   const now = new Date();
   const root = `kvd-bundle-${now.toISOString().replaceAll(/[-:]|\.\d+/g, "")}`;
   const file = run.args.optionalText("file") ?? `${root}.tar.gz`;
+  refuseUrl(file);
+  refuseRemote(file, "the file");
   if (file === "-" && run.terminal.isOutputTty)
     throw usageError("cannot write an archive to a terminal: specify a file, or redirect standard output");
   const sink = file === "-" ? undefined : await WholeFile.create(file, run.args.flag("force"));

@@ -9,6 +9,7 @@ import { coveredMs, warnOfMissing } from "../../../shared/capture/coverage.ts";
 import { groupOf, withGroup } from "../../../shared/capture/group-option.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
+import { refuseRemote } from "../../../shared/syntax/backup-options.ts";
 import { captureFor, captureOptions } from "./capture-options.ts";
 
 const LAST = "60s";
@@ -45,6 +46,7 @@ async function capture(run: Run): Promise<Result> {
   const path = run.args.text("file");
   const mayReplace = run.args.flag("force");
   if (path === "-") throw usageError("an output file is required: specify one, such as incident.capture");
+  refuseRemote(path, "the file");
   if (!mayReplace) refuseExisting(path);
   const captured = withGroup(await captureFor(run, LAST, groupOf(run) ?? 0));
   const bytes = encodeCapture(captured);

@@ -54,6 +54,8 @@ t.test("a bundle has what helps, and nothing that users keep or that grants acce
   t.ok(/Could not be collected:.*none: ENOENT/s.test(archive), "what was gathered is there");
   t.ok(/1 put/.test(archive), "what was gathered is there");
   t.match(await run(KVADM, "bundle", file), { status: 9, stderr: /exists|there/ });
+  t.match(await run(KVADM, "bundle", "off:b.tgz"), { status: 2, stderr: /must be a local path/ });
+  t.match(await run(KVADM, "bundle", join(dir, "off:b.tgz")), { status: 0 });
 });
 
 t.test("a bundle is made though no node answers, and says so", async (t) => {
