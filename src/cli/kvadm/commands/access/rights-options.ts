@@ -1,7 +1,13 @@
 import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import type { OwnRights } from "../../../../core/kv/access/access-change.ts";
-import { prefixGrant } from "../../../../core/kv/access/grants.ts";
+import {
+  covers,
+  type Grant,
+  intervalText,
+  prefixGrant,
+  sortedGrants,
+} from "../../../../core/kv/access/grants.ts";
 import {
   accessOfRole,
   isImplied,
@@ -72,12 +78,26 @@ export function wantedRights(run: Run, present?: PrincipalItem): OwnRights {
   const grants = [...others.map((one) => prefixGrant(accessOfRole(role), one)), ...further];
   const rights = { role, prefix: prefix ?? EMPTY_BYTES, grants };
   const implied = further.find((grant) => isImplied(rights, grant));
-  if (implied === undefined) return rights;
+  if (implied === undefined) {
+    refuseCovered(role, typed.prefix, further);
+    return rights;
+  }
   if (role === "read-only" && prefix === undefined)
     return { role, prefix: implied.start, grants: grants.filter((grant) => grant !== implied) };
   throw usageError(
     `the role ${role} would apply to all keys, so --${implied.access} would not limit this user: ` +
       (takesPrefix(role) ? "name the role's keys with --prefix, or omit --role" : "omit --role"),
+  );
+}
+
+/** Permissions add up, so one within the role's prefixes would only look like a restriction. */
+function refuseCovered(role: Role, prefixes: readonly Uint8Array[], further: readonly Grant[]): void {
+  const granted = sortedGrants(prefixes.map((one) => prefixGrant(accessOfRole(role), one)));
+  const covered = further.find((grant) => covers(granted, grant));
+  if (covered === undefined) return;
+  throw usageError(
+    `the role ${role} would apply to ${intervalText(covered)}, so --${covered.access} would not limit this user: ` +
+      `permissions add up, so narrow --prefix, or omit that --${covered.access}`,
   );
 }
 

@@ -158,6 +158,13 @@ t.test("--read and --write limit a role that already includes them, or are refus
     ["read-only --all --read app/", undefined],
     ["read-write --read app/ --write log/", undefined],
     ["read-write --write log/", undefined],
+    ["read-write --prefix app/ --read app/secret/", undefined],
+    ["read-write --prefix app/ --read app/", undefined],
+    ["read-write --prefix a/ --prefix b/ --write b/x/", undefined],
+    ["read-only --prefix app/ --read app/x/", undefined],
+    ["read-only --prefix app/ --write app/x/", /^read-only app\/ - 2 write for the prefix .?app\/x\/.?$/],
+    ["read-write --prefix app/ --read conf/", /^read-write app\/ - 2 read for the prefix .?conf\/.?$/],
+    ["read-write --prefix app/x/ --read app/", /^read-write app\/x\/ - 2 read for the prefix .?app\/.?$/],
     ["backup --read app/", undefined],
     ["admin --read app/", undefined],
   ] as const) {
