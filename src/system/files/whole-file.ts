@@ -3,12 +3,19 @@ import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
 import { diskFaultOf } from "../../core/base/disk-fault.ts";
-import { hinted, localError } from "../../core/base/program-error.ts";
+import { hinted, localError, ProgramError } from "../../core/base/program-error.ts";
+import { keepAccess, type OutputFile, outputFile } from "./output-file.ts";
 import { createFile } from "./owner.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 
 /** Only the owner may read the file, which may hold all the data. */
 const MODE = 0o600;
+
+/**
+ * Whether an existing file may be replaced, as `outputFile` and `keepAccess` describe. `afresh` is for kvd's own files, which
+ * take nothing from what had their name.
+ */
+type Replacing = boolean | "afresh";
 
 /**
  * A file that gets its name only once it is complete and on disk. Until then it is `NAME.PID.part`, which `abandon` removes.
@@ -28,15 +35,17 @@ export class WholeFile {
     this.#part = part;
   }
 
-  static async create(path: string, mayReplace: boolean, mode = MODE): Promise<WholeFile> {
-    if (!mayReplace) refuseExisting(path);
-    const part = await local(path, () => createFile(partPathOf(path), mode));
-    return new WholeFile(path, mayReplace, part);
+  static async create(given: string, replacing: Replacing, mode = MODE): Promise<WholeFile> {
+    if (!replacing) refuseExisting(given);
+    const output = replacing === "afresh" ? undefined : outputFile(given);
+    const path = output?.path ?? given;
+    const part = await local(path, () => createSuccessor(partPathOf(path), mode, output));
+    return new WholeFile(path, replacing !== false, part);
   }
 
   /** Writes a file whose content is already in memory. */
-  static async save(path: string, bytes: Uint8Array, mayReplace: boolean, mode = MODE): Promise<void> {
-    const file = await WholeFile.create(path, mayReplace, mode);
+  static async save(path: string, bytes: Uint8Array, replacing: Replacing, mode = MODE): Promise<void> {
+    const file = await WholeFile.create(path, replacing, mode);
     try {
       await file.write(bytes);
       await file.finish();
@@ -74,9 +83,25 @@ export class WholeFile {
   }
 }
 
-/** Writes a new private file, whose content and name are on disk when this resolves. Rejects with the system's error. */
-export async function createDurably(path: string, text: string): Promise<void> {
-  const file = await createFile(path, MODE);
+/** Creates the file that is to take the place of `replaced`. */
+async function createSuccessor(path: string, mode: number, replaced?: OutputFile): Promise<FileHandle> {
+  const file = await createFile(path, mode);
+  try {
+    if (replaced !== undefined) await keepAccess(file, replaced, mode);
+    return file;
+  } catch (error) {
+    await file.close();
+    await rm(path, { force: true });
+    throw error;
+  }
+}
+
+/**
+ * Writes a new private file, whose content and name are on disk when this resolves. Rejects with the system's error, or with a
+ * ProgramError if it cannot admit the readers of `replaced`.
+ */
+export async function createDurably(path: string, text: string, replaced?: OutputFile): Promise<void> {
+  const file = await createSuccessor(path, MODE, replaced);
   try {
     await file.writeFile(text);
     await file.sync();
@@ -120,6 +145,7 @@ export async function local<T>(path: string, act: () => Promise<T>): Promise<T> 
   try {
     return await act();
   } catch (error) {
+    if (error instanceof ProgramError) throw error;
     const reason = (error as NodeJS.ErrnoException).code || "unwritable";
     const advice =
       path === tmpdir()

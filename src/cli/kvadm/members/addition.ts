@@ -1,5 +1,4 @@
-import { writeFile } from "node:fs/promises";
-import { basename, dirname } from "node:path";
+import { dirname } from "node:path";
 import type { Client } from "../../../client/client.ts";
 import { EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
 import { localError, ProgramError, usageError } from "../../../core/base/program-error.ts";
@@ -10,7 +9,8 @@ import { memberNamed } from "../../../node/runtime/members/next-membership.ts";
 import { isSameAddress } from "../../../node/runtime/members/roster.ts";
 import { joinPlan, newKeyPair, nodeFileName } from "../../../node/settings/cluster-secrets.ts";
 import { formatNodeFile, type NodePlan, plannedMember } from "../../../node/settings/node-file.ts";
-import { replaceFile } from "../../../node/storage/directory/text-files.ts";
+import { outputFile } from "../../../system/files/output-file.ts";
+import { WholeFile } from "../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../system/io/system-random.ts";
 import { changeMembers, memberOfView } from "../../../tools/members/change.ts";
@@ -61,7 +61,7 @@ async function add(
   }
   if (path === "-" && !dryRun)
     refuseDiscardedSecret(run, `the node file of ${step.name}`, "save it with --out FILE");
-  const others = path === "-" ? [] : await otherNodesAt(run, path, step.name);
+  const others = path === "-" ? [] : await otherNodesAt(run, outputFile(path).path, step.name);
   // An unusable CA must stop the command before the membership changes.
   const { notes, warnings, ...given } = await inheritanceOf(run, client, step, fresh !== undefined);
   await refuseUnreachable(step, before.membership.members, fresh !== undefined);
@@ -194,10 +194,9 @@ async function writeNodeFile(
   const isSecret = plan.keys !== undefined;
   if (path === "-") return print(run, text);
   try {
-    if (isSecret) replaceFile(dirname(path), basename(path), text);
-    else await writeFile(path, text, { mode: 0o644 });
+    await WholeFile.save(path, Buffer.from(text), true, isSecret ? 0o600 : 0o644);
   } catch (error) {
-    const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
+    const code = ((error as Error).cause as NodeJS.ErrnoException | undefined)?.code ?? "unknown error";
     const message = `${member.name} is a member, but '${path}' cannot be written: ${code}; repeat the command with another --out`;
     throw localError("file", message, error);
   }

@@ -6,6 +6,7 @@ import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { KeyFormat } from "../../../core/base/verifier.ts";
 import { keyTagOf } from "../../../core/kv/access/certified.ts";
+import { outputFile } from "../../../system/files/output-file.ts";
 import { formatToken, newToken, type Token, verifierOf } from "../../../system/io/principal-token.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { warn } from "../../shared/program/output.ts";
@@ -147,8 +148,11 @@ function tokenResult({ id, token, out, cert, verb }: Handed): Result {
   };
 }
 
+/** The files behind `--out` and `--cert`. */
 export function filesOf({ args }: Run): Pick<Handed, "out" | "cert"> {
-  const [out, cert] = [args.optionalPath("out"), args.optionalPath("cert")];
+  const [out, cert] = [args.optionalPath("out"), args.optionalPath("cert")].map(
+    (path) => path && outputFile(path).path,
+  );
   if (cert !== undefined && cert === out) throw usageError("--out and --cert must be different files");
   return { out, cert };
 }

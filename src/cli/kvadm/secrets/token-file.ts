@@ -1,7 +1,8 @@
 import { lstatSync, rmSync, statSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname } from "node:path";
-import { localError, type ProgramError } from "../../../core/base/program-error.ts";
+import { localError, ProgramError } from "../../../core/base/program-error.ts";
+import { type OutputFile, outputFile } from "../../../system/files/output-file.ts";
 import { createDurably, renameDurably } from "../../../system/files/whole-file.ts";
 import { readKeyFileAgain } from "../../../system/io/key-file.ts";
 import type { Token } from "../../../system/io/principal-token.ts";
@@ -23,7 +24,7 @@ export async function createTokenFile(path: string, token: string): Promise<Toke
 
 /** Writes the token to a temporary file. `keep` then replaces the old file atomically. */
 export async function replaceTokenFile(path: string, token: string): Promise<TokenFile> {
-  await write(`${path}.new`, token);
+  await write(`${path}.new`, token, outputFile(path));
   return waitingFile(path);
 }
 
@@ -34,7 +35,8 @@ export function waitingToken(path: string, id: string): Token | undefined {
   if (found === undefined) return undefined;
   if (found.size === 0) return void rmSync(fresh);
   // In a shared directory, another user could otherwise choose the secret.
-  const isTrusted = found.isFile() && [process.geteuid?.(), statSync(dirname(path)).uid].includes(found.uid);
+  const owners = [process.geteuid?.(), statSync(dirname(path)).uid, outputFile(path).present?.uid];
+  const isTrusted = found.isFile() && owners.includes(found.uid);
   const token = isTrusted ? readKeyFileAgain(fresh) : undefined;
   if (token?.id === id) return token;
   throw localError(
@@ -54,11 +56,11 @@ export function waitingFile(path: string): TokenFile {
   };
 }
 
-async function write(path: string, token: string): Promise<void> {
+async function write(path: string, token: string, replaced?: OutputFile): Promise<void> {
   try {
-    await createDurably(path, `${token}\n`);
+    await createDurably(path, `${token}\n`, replaced);
   } catch (error) {
-    throw cannotWrite(path, error);
+    throw error instanceof ProgramError ? error : cannotWrite(path, error);
   }
 }
 

@@ -129,7 +129,7 @@ async function trialOf(
   const own = { ...Object.fromEntries(elsewhere), listen: endpoint, trace: "off", key_log: "off" };
   const members = [{ ...member, endpoint, settings: { ...member.settings, ...own } }];
   const { clusterId, files } = clusterFiles(members, node.keys?.founder?.id);
-  for (const [name, text] of files) await WholeFile.save(join(directory, name), Buffer.from(text), true);
+  for (const [name, text] of files) await WholeFile.save(join(directory, name), Buffer.from(text), "afresh");
   const machine = new Machine(directoryServices(directory, migration.machine.services.owner));
   await machine.writeSettings(machine.settingsWith(settingsBefore, { security: config.security }));
   const plan = { ...migration.plan, directory, members, cluster_id: toHex(clusterId) };

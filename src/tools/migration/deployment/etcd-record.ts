@@ -79,7 +79,7 @@ export async function keepRecord(
   const before = await readRecord(plan, member);
   const last = before?.hasPassed && before.startMs === running.startMs ? "passed" : before?.obstacles;
   const text = formatRecord(running, plan.ignored_flags, outcome ?? last);
-  await WholeFile.save(join(plan.directory, recordName(member)), Buffer.from(text), true).catch(
+  await WholeFile.save(join(plan.directory, recordName(member)), Buffer.from(text), "afresh").catch(
     (error: Error) =>
       job.onNote(`once etcd has stopped, its flags must come from its files: ${error.message}`),
   );

@@ -20,7 +20,7 @@ export function isUnfenced(member: PlannedMember): boolean {
 }
 
 export async function fence(member: PlannedMember): Promise<void> {
-  if (isUnfenced(member)) await WholeFile.save(fencePath(member), Buffer.from(TEXT), true);
+  if (isUnfenced(member)) await WholeFile.save(fencePath(member), Buffer.from(TEXT), "afresh");
 }
 
 export function unfence(member: PlannedMember): Promise<void> {

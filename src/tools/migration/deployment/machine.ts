@@ -162,7 +162,7 @@ export class Machine {
   async write(path: string, content: string | Uint8Array | null): Promise<void> {
     if (content === null) return local(path, () => rm(path, { force: true }));
     await local(path, () => mkdir(dirname(path), { recursive: true, mode: 0o700 }));
-    await WholeFile.save(path, Buffer.from(content), true);
+    await WholeFile.save(path, Buffer.from(content), "afresh");
     const group = this.services.owner?.replace(/.*:/, "");
     // A dry run's directory belongs to the node's user, who could replace the file with a link.
     if (group === undefined || !this.services.isConfined) return;

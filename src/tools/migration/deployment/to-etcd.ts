@@ -291,7 +291,7 @@ async function rehearse(
       await trialMember(member, directory),
       performance.now(),
     ];
-    const sink = await WholeFile.create(path, true);
+    const sink = await WholeFile.create(path, "afresh");
     const reasons = await saveChecked(migration, journal, sink).finally(() => sink.abandon());
     await restore(migration, { member: trial, members: [trial] }, { restorer, path });
     const pauseMs = performance.now() - startMs;
@@ -386,7 +386,7 @@ async function save(
   path: string,
 ): Promise<number> {
   await meeting.gather("closed the etcd listener", (note) => note.isClosed);
-  const sink = await WholeFile.create(path, true);
+  const sink = await WholeFile.create(path, "afresh");
   const saving = asAdmin(migration.plan, members, async (client) => {
     await untilServing(migration, client);
     return saveTo(sink, client, migration);
@@ -397,7 +397,7 @@ async function save(
 /** Returns the file's revision. */
 async function fetch(meeting: Meeting, saver: string, path: string): Promise<number> {
   const revisions = await meeting.gather("saved the data for etcd", (note) => note.fileRevision, [saver]);
-  const file = await WholeFile.create(path, true);
+  const file = await WholeFile.create(path, "afresh");
   try {
     for await (const piece of meeting.fetch(saver)) await file.write(piece);
     await file.finish();

@@ -13,6 +13,7 @@ import {
   Authority,
   NODE_VALID_MS,
 } from "../../../../system/certificates/authority.ts";
+import { outputFile } from "../../../../system/files/output-file.ts";
 import { renameDurably, WholeFile } from "../../../../system/files/whole-file.ts";
 import {
   certificatesIn,
@@ -290,7 +291,7 @@ async function issue(run: Run): Promise<Result> {
     throw usageError(
       "the cluster runs a version before 0.3.0, which does not support client certificates: upgrade it",
     );
-  const file = run.args.optionalPath("out") ?? `${id}.pem`;
+  const file = outputFile(run.args.optionalPath("out") ?? `${id}.pem`).path;
   const earlier = earlierCertificate(run, file, authority, principal);
   const text = earlier?.toString() ?? (await clientCertificate(run, file, principal));
   if (earlier === undefined) await WholeFile.save(file, Buffer.from(text), run.args.flag("force"));

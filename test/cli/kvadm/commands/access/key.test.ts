@@ -1,4 +1,5 @@
-import { chmodSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { chmodSync, lstatSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { keyCommand } from "../../../../../src/cli/kvadm/commands/access/key.ts";
@@ -176,6 +177,21 @@ t.test("--read and --write limit a role that already includes them, or are refus
     else for (const id of ["created", "updated"]) t.match(await rowOf(id), row, `${id} with ${options}`);
     await kvadm("key", "revoke", "created");
   }
+});
+
+t.test("a key file is replaced behind its link, and a pipe is refused before the rotation", async (t) => {
+  const [file, link, pipe] = [join(dir, "linked.key"), join(dir, "link"), join(dir, "pipe")];
+  await kvadm("key", "create", "--id", "linked", "--out", file);
+  const old = readFileSync(file, "utf8");
+  chmodSync(file, 0o640);
+  symlinkSync("linked.key", link);
+  execFileSync("mkfifo", [pipe]);
+  const rotate = (out: string) => kvadm("key", "rotate", "linked", "--out", out);
+  t.match(await rotate(pipe), { status: 9, stderr: /not a regular file/ });
+  t.match(await kvadm("key", "create", "--id", "linked", "--out", file, "--if-missing"), { status: 0 });
+  t.match(await rotate(link), { status: 0 });
+  t.not(readFileSync(file, "utf8"), old);
+  t.same([lstatSync(link).isSymbolicLink(), statSync(file).mode & 0o777], [true, 0o640]);
 });
 
 t.test("a new role gives no more access than it names", async (t) => {
