@@ -71,7 +71,8 @@ test("the garbage collector sees the end of a foreground deletion", async (t, cl
     );
   t.match(await kvcli("kube restore job plain guarded -n shop -y"), {
     status: 1,
-    stdout: /job\/guarded: the garbage collector still tracks.*2 put/s,
+    stdout: /2 put/,
+    stderr: /job\/guarded: the garbage collector still tracks/,
   });
   t.match(await recordOf(client, "jobs/shop/plain"), { version: 1 }, "its key is new");
   t.match(await recordOf(client, "jobs/shop/guarded"), { version: 3 }, "no other finalizer is bypassed");
@@ -87,7 +88,7 @@ test("the plan names a foreground deletion that the garbage collector will remem
   t.match(await kvcli("kube restore sts/db -n shop --dry-run"), { status: 0 });
   t.match(await kvcli("kube restore sts/db pvc/data -n shop --dry-run"), {
     status: 1,
-    stdout: /statefulset\/db: the garbage collector.*restart kube-controller-manager/,
+    stderr: /statefulset\/db: the garbage collector.*restart kube-controller-manager/,
   });
 });
 
@@ -99,7 +100,7 @@ test("the plan names what encryption may keep from running", async (t, client, k
   await client.delete(`${root}pods/shop/gone`);
   t.match(await kvcli("kube restore ns/shop --dry-run"), {
     status: 1,
-    stdout: /pod\/gone: an encrypted Pod.*namespace\/shop: it or its Pods are encrypted/s,
+    stderr: /pod\/gone: an encrypted Pod.*namespace\/shop: it or its Pods are encrypted/s,
   });
 });
 
@@ -169,8 +170,8 @@ test("the plan names the Pods that will not run", async (t, client, kvcli) => {
   await store(client, "Pod/done", { status: { phase: "Succeeded" } });
   await store(client, "Pod/homeless", { spec: { nodeName: "gone" } });
   await client.deleteRange({ prefix: `${root}pods/` });
-  const { stdout } = await kvcli("kube restore pod done homeless -n shop --dry-run");
-  t.match(stdout, /pod\/done: it had ended.*pod\/homeless: its node no longer exists/s);
+  const { stderr } = await kvcli("kube restore pod done homeless -n shop --dry-run");
+  t.match(stderr, /pod\/done: it had ended.*pod\/homeless: its node no longer exists/s);
 });
 
 test("the plan names a Job whose deadline has passed", async (t, client, kvcli) => {
@@ -181,8 +182,8 @@ test("the plan names a Job whose deadline has passed", async (t, client, kvcli) 
       status: { startTime: "2020-01-01T00:00:00Z" },
     });
   await client.deleteRange({ prefix: `${root}jobs/` });
-  const { stdout } = await kvcli("kube restore job late patient -n shop --dry-run");
-  t.match(stdout, /job\/late: .* will fail immediately.*\n.*job\/patient: .* runs again/);
+  const { stderr } = await kvcli("kube restore job late patient -n shop --dry-run");
+  t.match(stderr, /job\/late: .* will fail immediately.*\n.*job\/patient: .* runs again/);
 });
 
 test("a Pod that never restarts gets a new uid, and keeps its dependants", async (t, client, kvcli) => {
