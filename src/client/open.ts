@@ -5,7 +5,7 @@ import { readKeyFile, readKeyFileAgain } from "../system/io/key-file.ts";
 import { environmentVariable, openSystem } from "../system/io/open-system.ts";
 import { keysOf, parseToken, type Token } from "../system/io/principal-token.ts";
 import { withAccess } from "./arguments/access.ts";
-import { misuse, refuseCallbacks, validateOptions } from "./arguments/misuse.ts";
+import { misuse, refuseSurplusArguments, validateOptions } from "./arguments/misuse.ts";
 import { CLIENT_NAMES } from "./arguments/option-names.ts";
 import { Client } from "./client.ts";
 import { HeldLease } from "./locks/held-lease.ts";
@@ -37,18 +37,21 @@ export { json, type MaybeWithValue, text, type WithValue } from "./text.ts";
 export type { CurrentWatch } from "./watches/current-watch.ts";
 export type { Watch } from "./watches/watch.ts";
 
-for (const { prototype } of [
-  Client,
-  Operator,
-  Shards,
-  Lock,
-  Leadership,
-  HeldLease,
-  Watch,
-  CurrentWatch,
-  Restore,
-])
-  refuseCallbacks(prototype);
+refuseSurplusArguments(Client.prototype, {
+  deleteRange: 0,
+  restore: 0,
+  diff: 0,
+  watch: 0,
+  grantLease: 0,
+  putJson: 0,
+  getText: 0,
+  getJson: 0,
+  createPrincipal: 0,
+  rotatePrincipal: 0,
+});
+for (const { prototype } of [Operator, Shards, Lock, Leadership, HeldLease, Watch, CurrentWatch])
+  refuseSurplusArguments(prototype);
+refuseSurplusArguments(Restore.prototype, { apply: 2 });
 
 /**
  * Opens a client with its own UDP socket. Endpoints are host names or IP addresses, and default to

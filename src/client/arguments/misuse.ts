@@ -115,16 +115,24 @@ export function verifierOf(verifier: Uint8Array): Uint8Array {
 }
 
 /**
- * Makes a class's methods throw `bad_request` for a function after their required arguments. Other libraries take a
- * callback there, and JavaScript would drop it in silence. Wrapping covers every method, and leaves its signature alone.
+ * Makes a class's methods throw `bad_request` for a callback, or for options after the last parameter, which JavaScript
+ * would drop in silence. Wrapping covers every method, and leaves its signature alone. A method's `length` omits its
+ * parameters with a default, so `defaults` counts those, unless there is one.
  */
-export function refuseCallbacks(prototype: object): void {
+export function refuseSurplusArguments(
+  prototype: object,
+  defaults: Readonly<Record<string, number>> = {},
+): void {
   for (const [name, { value: method }] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {
     if (typeof method !== "function" || name === "constructor") continue;
     const required = method.length;
+    const argumentsMax = required + (defaults[name] ?? 1);
     function checked(this: unknown, ...args: unknown[]): unknown {
-      if (args.length > required && typeof args.at(-1) === "function")
+      const last = args.at(-1);
+      if (args.length > required && typeof last === "function")
         throw misuse(`${name}() takes no callback; use its result, with await or for await`);
+      if (args.length > argumentsMax && shown(last) === "an object")
+        throw misuse(`${name}() takes all its options in one object, so its last argument would be ignored`);
       return method.apply(this, args);
     }
     Object.defineProperties(checked, { name: { value: name }, length: { value: required } });

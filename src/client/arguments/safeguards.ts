@@ -14,6 +14,7 @@ const SAFEGUARDS: readonly Safeguard[] = [
     fix: "Pass a condition such as { ifRevision: record?.modRevision ?? 0 }",
   },
   { names: ["if"], effect: "make the transaction unconditional", fix: "Pass an array of compares" },
+  { names: ["is"], effect: "test for equality", fix: "Pass a relation" },
   { names: ["fence"], effect: "write without the lock", fix: "Pass lock.fence" },
   {
     names: ["leaseId", "ttlMs", "keepTtl", "keepLease"],

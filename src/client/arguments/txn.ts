@@ -160,6 +160,7 @@ interface CompareParts extends Partial<LeaseIds> {
 function compareOf(compare: CompareParts): Compare {
   validateOptions("part of a compare", compare, COMPARE);
   oneOf(compare, TARGETS, "a compare");
+  if ("is" in compare && compare.exists === undefined) refuseDroppedSafeguard({ is: compare.is });
   const { key, range } = compare;
   if (range === undefined) return { key: bytesOf(key), ...testOf(compare) };
   oneOf(compare, SUBJECTS, "a compare");

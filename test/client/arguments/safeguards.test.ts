@@ -52,6 +52,7 @@ t.test("every write refuses an undefined safeguard, and changes nothing", (t) =>
       ["argument", client.modify("a", { op: "incr", argument: NONE })],
       ["fence", client.touch("a", 60_000, { fence: NONE })],
       ["ttlMs", client.putAll([["a", "2", { ttlMs: NONE }]])],
+      ["is", client.txn({ if: [{ key: "a", value: "1", is: NONE }], do: [{ delete: "a" }] })],
       ["if", client.txn({ if: NONE, do: [{ delete: "a" }] })],
       ["leaseId", client.txn({ do: [{ txn: { do: [{ put: "a", value: "2", leaseId: NONE }] } }] })],
       ["start", client.txn({ do: [{ deleteRange: { start: NONE, end: "b" } }] })],
@@ -92,6 +93,25 @@ t.test("a callback that would never be called throws, and takes no lock", (t) =>
       );
     t.match(await client.count(), { count: 0 });
     t.equal(await client.updateJson("a", () => 1), 1, "a callback that is called is accepted");
+  }),
+);
+
+t.test("options after the last parameter throw, instead of being ignored", (t) =>
+  withSharedCluster(async (_, client) => {
+    const { revision } = await client.put("a", "1");
+    const calls = [
+      ["deleteRange", { prefix: "a" }, { expectedCount: 7 }],
+      ["restore", { prefix: "a", from: revision - 1 }, { keepNew: true }],
+      ["count", { prefix: "a" }, { revision }],
+      ["put", "a", "2", { ttlMs: 60_000 }, { ifAbsent: true }],
+    ] as const;
+    for (const [method, ...args] of calls)
+      t.throws(
+        () => Reflect.apply(client[method], client, args),
+        /takes all its options in one object/,
+        method,
+      );
+    t.match(await client.get("a", {}), { revision });
   }),
 );
 
