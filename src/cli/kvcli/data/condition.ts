@@ -8,7 +8,8 @@ import type { RecordTest, Relation } from "../../../core/kv/arguments/operation-
 import { holds } from "../../../core/kv/operations/txn/compare.ts";
 
 export const RELATIONS: readonly Relation[] = ["!=", "=", "<", ">"];
-const NUMBER = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
+/** What a person would read as a number, such as 1.5, 1e3, 1,000 or 10k. */
+const NUMBER = /^[+-]?\.?\d[\d.,_]*(?:e[+-]?\d+|[a-z%]{1,3})?$/i;
 
 /** Converts a value argument to bytes. */
 export type ReadWord = (word: string) => Promise<Uint8Array>;
@@ -33,11 +34,14 @@ async function namedTest(text: string, readWord: ReadWord): Promise<TxnTest> {
 }
 
 async function comparedValue(word: string, is: Relation, readWord: ReadWord): Promise<Uint8Array | bigint> {
-  if (is === "=" || is === "!=") return readWord(word);
-  if (word.trim() === "" || word.startsWith("="))
-    throw usageError(
-      `value${is} needs a number or text after it; there is no ${is}=, so for 10 or more write value>9`,
-    );
+  if (word.startsWith("="))
+    throw usageError(`${is}= is not one of ${RELATIONS.join(" ")}; pass a value that begins with = as @FILE`);
+  if (is === "=" || is === "!=") {
+    if (word.startsWith(" "))
+      throw usageError(`omit the space after ${is}, or pass a value that begins with one as @FILE`);
+    return readWord(word);
+  }
+  if (word.trim() === "") throw usageError(`value${is} needs a number or text after it`);
   const [, , quoted = ""] = /^(["'])(.*)\1$/.exec(word) ?? [];
   if (NUMBER.test(quoted)) return Buffer.from(quoted);
   const bytes = await readWord(word);
@@ -51,7 +55,7 @@ export function numberIn(bytes: Uint8Array): bigint | undefined {
   const integer = parseDecimal(Buffer.from(word));
   if (integer !== undefined) return integer;
   throw usageError(
-    `${word} cannot be compared as a number, because it is not a plain 64-bit integer; to compare bytes, quote it: "${word}"`,
+    `${word} cannot be compared as a number, because it is not a plain 64-bit integer; to compare bytes, quote it within the condition, as in 'value>"${word}"'`,
   );
 }
 

@@ -82,7 +82,7 @@ function subjectOf(reader: ScriptReader): { readonly key: Uint8Array } | { reado
     reader.skipSpaces();
     return reader.takeWord(")");
   };
-  if (reader.takeKeyword("--prefix")) return { range: { prefix: word() } };
+  if (reader.takeKeyword("--prefix")) return { range: { prefix: prefixAt(reader, word) } };
   if (reader.takeKeyword("--range")) return { range: { start: word(), end: word() } };
   return { key: reader.takeWord(")") };
 }
@@ -171,7 +171,7 @@ function deleteOf(reader: ScriptReader): TxnDo {
   };
   if (reader.takeFlag("--all")) return { deletePrefix: EMPTY_BYTES };
   if (reader.takeFlag("--prefix")) {
-    const prefix = argumentOf(reader, "a prefix");
+    const prefix = prefixAt(reader, () => argumentOf(reader, "a prefix"));
     check(prefix);
     return { deletePrefix: prefix };
   }
@@ -189,9 +189,18 @@ function putOf(reader: ScriptReader, contentOf: ContentOf): TxnDo {
   return { put, ...content, ...(reader.takeFlag("--keep-lease") ? { keepLease: true } : lifetimeOf(reader)) };
 }
 
+/** A trailing `*` was meant as a pattern. A transaction cannot ask first whether a key has it. */
+function prefixAt(reader: ScriptReader, take: () => Uint8Array): Uint8Array {
+  if (reader.isAt(/^\s*(?:"[^"]*\*"|'[^']*\*'|[^\s;)"']*\*(?:[\s;)]|$))/))
+    throw reader.error(
+      'omit the trailing * from the prefix; for a literal *, write "\\x2a" in double quotes',
+    );
+  return take();
+}
+
 function rangeOf(reader: ScriptReader): TxnDo {
   const range = reader.takeFlag("--prefix")
-    ? { prefix: argumentOf(reader, "a prefix") }
+    ? { prefix: prefixAt(reader, () => argumentOf(reader, "a prefix")) }
     : { start: argumentOf(reader, "the first key"), end: argumentOf(reader, "the end key") };
   const how: { limit?: number; keysOnly?: true; count?: true } = {};
   for (;;) {

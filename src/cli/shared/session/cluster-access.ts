@@ -114,7 +114,7 @@ function addressesIn(endpoints: string): readonly string[] {
   return endpoints
     .split(",")
     .flatMap((part) => parseEndpoint(part.trim()) ?? [])
-    .map(({ host, port }) => `${host.toLowerCase()} ${port}`);
+    .map(({ host, port }) => `${host.toLowerCase().replace(/^localhost$/, "127.0.0.1")} ${port}`);
 }
 
 /** Credentials imply an encrypted cluster. */

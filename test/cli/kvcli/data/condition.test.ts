@@ -50,6 +50,8 @@ t.test("an unquoted integer compares as a number, and text as bytes", async (t) 
   t.same([await of("value=10", "ten"), await of('value="10"', '"10"')], [false, true], "equality is exact");
   t.notOk(isMet(await parsed("value<5"), { record: undefined }));
   await t.rejects(of("value>10", "ten"), /not a 64-bit integer/);
-  for (const text of ["value>1.5", "value<007", "value>1e3"]) await t.rejects(parsed(text), /quote it/, text);
-  for (const text of ["value>", "value>=10"]) await t.rejects(parsed(text), /needs a number or text/, text);
+  for (const text of ["value>1.5", "value<007", "value>1e3", "value>1,000", "value>1_000", "value>10k"])
+    await t.rejects(parsed(text), /quote it/, text);
+  await t.rejects(parsed("value>"), /needs a number or text/);
+  for (const text of ["value>=10", "value!==2", "value!= 2"]) await t.rejects(parsed(text), /as @FILE/, text);
 });

@@ -178,3 +178,16 @@ t.test("after < and >, an unquoted integer is a number", async (t) => {
   t.same(["<'5'", "=5", ">five"].map(compared), ["5", "5", "five"].map(bytes));
   t.throws(() => compared("<0.5"), /quote it/);
 });
+
+t.test("a prefix that ends with * is refused, unless that is escaped", async (t) => {
+  for (const text of [
+    'if absent(--prefix "d/*") then get a',
+    "then del --prefix d/*",
+    "then range --prefix 'd/*' --count",
+  ])
+    t.throws(() => parseTxn(text), /omit the trailing \*/, text);
+  t.same(parseTxn(String.raw`then del --prefix "d/\x2a"; del --prefix *.example.com/`).do, [
+    { deletePrefix: bytes("d/*") },
+    { deletePrefix: bytes("*.example.com/") },
+  ]);
+});
