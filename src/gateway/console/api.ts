@@ -492,7 +492,7 @@ function pathOf(
 
 function restorePath({ prefix, from, scope, only }: Restore, seen: string | undefined): string {
   const kept = { keep_new: scope === "existed", if_absent: scope === "deleted" };
-  return pathOf("/v1/restore", { prefix, from, ...kept, only, seen });
+  return pathOf("/v1/restore", { prefix, from, ...kept, only, seen, all: prefix.length === 0 });
 }
 
 /** The key itself, or the folder directly below `prefix` that holds it. */

@@ -52,6 +52,15 @@ export function keyOrInterval(fields: Fields): KeyInterval & { readonly isNamed:
   return { start: checkedKey(key, ""), end: keyAfter(key), isNamed: true };
 }
 
+/** An empty prefix or start usually comes from an unset variable, so a request that changes such a range needs `all`. */
+export function refuseEmptyBound(fields: Fields, isAll: boolean | undefined, flag: string): void {
+  const empty = ["prefix", "start"].find((name) => fields.bytes(name)?.length === 0);
+  if (empty !== undefined && !isAll)
+    throw badRequest(
+      `${empty} is empty, so the range begins at the first key of the store; add ${flag} if you intend that`,
+    );
+}
+
 export function intervalOptions({ start, end }: KeyInterval): IntervalOptions {
   return { start, ...(end && { end }) };
 }

@@ -8,7 +8,14 @@ import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { plainJson } from "../http/answer.ts";
 import { TIMEOUT } from "../http/common-parameters.ts";
 import { badRequest } from "../http/http-error.ts";
-import { headOf, intervalOptions, itemOf, keyOrInterval, newTtlField } from "../http/keys.ts";
+import {
+  headOf,
+  intervalOptions,
+  itemOf,
+  keyOrInterval,
+  newTtlField,
+  refuseEmptyBound,
+} from "../http/keys.ts";
 import { base64Text, octetsField } from "../http/octets.ts";
 import type { Parameter, Parameters } from "../http/parameters.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
@@ -60,6 +67,7 @@ const RESTORED: readonly Parameter[] = [
     kind: "flag",
     describe: "recreates a key as permanent if the history lacks its TTL",
   },
+  { name: "all", kind: "flag", describe: "confirms an empty prefix or start" },
   { name: "force", kind: "flag", describe: "also restores Kubernetes objects that need kvcli kube restore" },
 ];
 
@@ -229,6 +237,7 @@ function planRestore(input: Input): Plan {
   const { method, query } = input;
   const keys = keyOrInterval(query);
   if (!keys.isNamed) throw badRequest("no keys specified; pass a key, a prefix, or start and end");
+  if (method === "POST") refuseEmptyBound(query, query.flag("all"), "all=true");
   const seen = parseRevisions(query.text("seen") ?? "");
   if (method === "POST" && seen === undefined)
     throw badRequest("get the plan with GET /v1/restore first, and pass its from and seen fields");

@@ -20,7 +20,15 @@ import { tooMany } from "../http/body.ts";
 import { CHANGE_PARAMETERS } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
 import { isString, JsonFields } from "../http/json-fields.ts";
-import { checkedKey, checkedValue, headOf, intervalField, lifetimeField, newTtlField } from "../http/keys.ts";
+import {
+  checkedKey,
+  checkedValue,
+  headOf,
+  intervalField,
+  lifetimeField,
+  newTtlField,
+  refuseEmptyBound,
+} from "../http/keys.ts";
 import { octetsField } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, LEASE_ENDED, list, object, octets, TEXT } from "../http/schemas.ts";
@@ -57,6 +65,7 @@ const STEP = object({
   "keep_lease?": FLAG,
   "prev?": FLAG,
   ...INTERVAL,
+  "all?": FLAG,
   "limit?": COUNT,
   "keys_only?": FLAG,
   "count?": FLAG,
@@ -233,6 +242,7 @@ function stepOf(item: Json, where: string, tally: Tally): TxnDo {
       throw badRequest(`${where}: no range specified; pass a prefix, or start and end`);
     if (op === "range") return rangeStep(range, fields);
     refuseNullBound(fields, where);
+    refuseEmptyBound(fields, fields.flag("all"), '"all":true');
     return { deleteRange: range };
   }
   const key = checkedKey(fields.need(fields.bytes("key"), "key"), "");
@@ -277,7 +287,7 @@ const STEP_NAMES: Readonly<Record<(typeof STEPS)[number], readonly string[]>> = 
   ...(Object.fromEntries(OPS.map((op) => [op, MODIFY_NAMES])) as Record<(typeof OPS)[number], string[]>),
   put: ["key", "value", "ttl", "lease", "keep_ttl", "keep_value", "keep_lease", "prev"],
   delete: ["key", "prev"],
-  "delete-range": BOUNDS,
+  "delete-range": [...BOUNDS, "all"],
   get: ["key"],
   range: [...BOUNDS, "limit", "keys_only", "count"],
   txn: LISTS,

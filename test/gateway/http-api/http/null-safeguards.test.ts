@@ -41,3 +41,16 @@ t.test("a null bound refuses a range delete, unless a prefix bounds it", async (
     (await ask("POST /v1/txn", { body: `{"compare":[{"key":"b","is":"<","value":${value}}]}` })).status;
   t.same([await below("5"), await below("11"), await below('"5"'), await below("1.5")], [409, 200, 200, 400]);
 });
+
+t.test("an empty prefix deletes or restores all keys only with `all`", async (t) => {
+  const { ask } = simulatedGateway(t);
+  await ask("PUT /v1/kv/a", { body: "1" });
+  const remove = (bounds: string) =>
+    ask("POST /v1/batch", { body: `{"operations":[{"op":"delete-range",${bounds}}]}` });
+  for (const bounds of ['"prefix":""', '"start":"","end":"b"'])
+    t.match(await remove(bounds), { status: 400, text: /is empty/ }, bounds);
+  t.match((await remove('"prefix":"","all":true')).json, { answers: [{ deleted: 1 }] });
+  t.match(await ask("GET /v1/restore?prefix=&from=1"), { status: 200 });
+  t.match(await ask("POST /v1/restore?prefix=&from=1&seen=2"), { status: 400, text: /all=true/ });
+  t.match((await ask("POST /v1/restore?prefix=&from=1&seen=2&all=true")).json, { put: 1 });
+});
