@@ -4,13 +4,13 @@ import { hunt } from "./hunt.ts";
 // If a change to the code alters a seed's run, the search continues with the next seeds. Write the one that it prints here.
 const KEPT = [
   { mutant: "forwarded-write-matched-by-id", seed: 4, rule: /^I20 / },
-  { mutant: "read-vote-ignores-shared-votes", seed: 6, rule: /linearizable/ },
-  { mutant: "abandoned-request-frees-lock", seed: 5, rule: /^a lock lasts/ },
+  { mutant: "read-vote-ignores-shared-votes", seed: 16, rule: /linearizable/ },
+  { mutant: "abandoned-request-frees-lock", seed: 27, rule: /^a lock lasts/ },
   { mutant: "event-ids-count-on", seed: 5, rule: /^I22 a watch delivers/ },
   { mutant: "long-poll-ends-inside-revision", seed: 5, rule: /^I22 a watch delivers/ },
   { mutant: "list-joins-current-pages", seed: 5, rule: /^I22 / },
   { mutant: "watches-evict-bookmarks", seed: 23, rule: /^I42 every poll/ },
-  { mutant: "group-stamps-with-any-clock", seed: 9, rule: /^I25 nothing expires early/, hasShards: true },
+  { mutant: "group-stamps-with-any-clock", seed: 112, rule: /^I25 nothing expires early/, hasShards: true },
   { mutant: "stale-history-continues-anywhere", seed: 13, rule: /^a history has no gaps/, hasShards: true },
   { mutant: "recovery-outruns-restore", seed: 12, rule: /^revisions rise across a restore/, hasShards: true },
 ];

@@ -34,7 +34,7 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     reaches: ["fault:flipped-bit", "fault:torn-rows"],
   },
   {
-    seed: 17,
+    seed: 384,
     run: "swarm",
     about: "large values meet a damaged entry and a blackout",
     reaches: ["fault:damage", "fault:blackout", "situation:large-value"],
@@ -48,7 +48,7 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
     needs: ({ transport, joiners }) => transport === "packets" && joiners > 0,
   },
   {
-    seed: 54,
+    seed: 76,
     run: "swarm",
     about: "an encrypted link reaches its greatest age while watches move to new ports",
     reaches: ["situation:link-aged-while-roaming"],
