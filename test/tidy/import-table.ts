@@ -210,7 +210,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   files: {
     parts: ["base"],
-    files: ["src/system/io/kernel/credentials.ts"],
+    files: ["src/system/io/kernel/credentials.ts", "src/system/io/kernel/file-attributes.ts"],
     outside: ["yaml", "zod", "node:*"],
   },
   settings: {
