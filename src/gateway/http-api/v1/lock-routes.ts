@@ -1,6 +1,4 @@
 import { contenderInterval, contenderKey } from "../../../client/locks/contenders.ts";
-import type { Holder } from "../../../client/replies.ts";
-import { KvdError } from "../../../core/base/errors.ts";
 import { TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import { mayRead } from "../../../core/kv/access/rights.ts";
 import { json, plainJson } from "../http/answer.ts";
@@ -9,18 +7,15 @@ import { fenceText } from "../http/fence-header.ts";
 import { badRequest, HttpError, notFound } from "../http/http-error.ts";
 import { lockNameOf } from "../http/item-path.ts";
 import { JSON_MEDIA_TYPE, JsonFields, preferredType } from "../http/json-fields.ts";
-import { jsonLine } from "../http/json-pieces.ts";
 import { checkedValue } from "../http/keys.ts";
 import { octetsField } from "../http/octets.ts";
-import { problemOf } from "../http/problem.ts";
-import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
+import type { Answer, Input, Plan, Route } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, object, octets, orNull, TEXT } from "../http/schemas.ts";
 import { ENVELOPE_BYTES } from "../simple/simple-writes.ts";
 import { claim, type LockLease, release, takeOver } from "./lock-claim.ts";
-import { endOnOutage } from "./watch-routes.ts";
+import { observed, seen } from "./lock-events.ts";
 
 const EVENTS_TYPE = "text/event-stream";
-const NO_STORE = { "Cache-Control": "no-store" };
 const WAIT_MS_MAX = 60_000;
 const BODY_BYTES_MAX = 2 * (VALUE_BYTES_MAX + ENVELOPE_BYTES);
 
@@ -261,47 +256,4 @@ function touchesOf(access: "read" | "write", name: Uint8Array): Plan["touches"] 
 /** The response identifies no node, because it combines several replies. */
 function answerWithoutNode(value: Readonly<Record<string, unknown>>, revision: number): Answer {
   return plainJson(value, { "Kvd-Revision": `${revision}` });
-}
-
-function seen(holder: Holder | undefined): Readonly<Record<string, unknown>> {
-  if (holder === undefined) return { held: false, fencing_token: null };
-  const { key, token, leaseId, value } = holder;
-  return {
-    held: true,
-    fencing_token: token,
-    lease: leaseId,
-    ...octetsField("key", key),
-    ...octetsField("value", value),
-  };
-}
-
-/**
- * Waits for the initial state, so that errors can still set the HTTP status. EventSource stops retrying on an error
- * status, so reconnecting clients receive outages as events.
- */
-async function observed({ client, ended }: Context, name: Uint8Array, isResumed: boolean): Promise<Answer> {
-  const holders = client.observe(name, { signal: ended(), onOutage: endOnOutage });
-  const first = holders.next();
-  await first.catch((error: unknown) => {
-    if (!(isResumed && error instanceof KvdError && error.failure.retryable)) throw error;
-  });
-  const chunks = holderEvents(first, holders);
-  return { status: 200, headers: NO_STORE, body: { kind: "stream", type: EVENTS_TYPE, chunks } };
-}
-
-async function* holderEvents(
-  first: Promise<IteratorResult<Holder | undefined>>,
-  others: AsyncIterable<Holder | undefined>,
-) {
-  try {
-    yield holderEvent((await first).value);
-    for await (const holder of others) yield holderEvent(holder);
-  } catch (error) {
-    // The id only marks the next request as a reconnection.
-    yield `event: reset\ndata: ${jsonLine(problemOf(error, "", false).body)}\nid: reset\n\n`;
-  }
-}
-
-function holderEvent(holder: Holder | undefined): string {
-  return `event: holder\ndata: ${jsonLine(seen(holder))}\n\n`;
 }
