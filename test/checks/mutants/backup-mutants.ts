@@ -11,6 +11,7 @@ import * as histories from "../../../src/tools/backup/format/histories.ts";
 import * as markers from "../../../src/tools/backup/format/upload-markers.ts";
 import { GenerationTaken, GenerationUpload } from "../../../src/tools/backup/remote/generation-upload.ts";
 import * as pruning from "../../../src/tools/backup/remote/pruning.ts";
+import * as cuts from "../../../src/tools/backup/restore/cut.ts";
 import * as plans from "../../../src/tools/backup/restore/restore-plan.ts";
 import * as clocks from "../../../src/tools/backup/run/clocks.ts";
 import * as sideFeed from "../../../src/tools/backup/run/side-feed.ts";
@@ -121,6 +122,18 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     ...BY_CLOCKS,
     apply() {
       override(cycleTimes, "uncertaintyIn", () => () => undefined);
+    },
+  },
+  {
+    name: "restore-cuts-by-time",
+    breaks: "a restore is a prefix of each group's log: it takes each change by its timestamp alone",
+    invariants: [],
+    detectors: [testFile("tools/backup/restore/cut.long")],
+    apply() {
+      override(cuts, "cutOf", () => ({ atMs = Number.POSITIVE_INFINITY }) => ({ changes, side }) => ({
+        changes: changes.filter(({ timeMs }) => timeMs <= atMs),
+        side: side.filter(({ wallMs }) => wallMs <= atMs),
+      }));
     },
   },
   {

@@ -2,6 +2,7 @@ import type { Failure } from "../../base/errors.ts";
 import { LEASE_MS_MAX, LEASE_MS_MIN } from "../../base/limits.ts";
 import { count, field } from "../arguments/fields.ts";
 import { badRequest } from "../arguments/invalid-reasons.ts";
+import type { Act } from "../audit/entry.ts";
 import { operation } from "./operation.ts";
 
 /** Changes a cluster setting, effective from the next slot. Does not increment the revision. */
@@ -22,6 +23,12 @@ export const configure = operation({
     return { kind: "result", result: { kind: "configure", revision: draft.revision, leaderLeaseMs } };
   },
 });
+
+/** The leader lease that an audited action set, if any. Restores read it from backups, so the text is part of their format. */
+export function leaderLeaseIn({ what, detail }: Act): number | undefined {
+  const found = what === "setting" ? /^set lease to (?:off|(\d+)ms)$/.exec(detail) : null;
+  return found === null ? undefined : Number(found[1] ?? 0);
+}
 
 function invalidLeaseReason(leaseMs: number): Failure | undefined {
   if (leaseMs === 0) return undefined;

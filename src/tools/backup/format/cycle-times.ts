@@ -12,6 +12,8 @@ import { type BackupRecord, markOf } from "./backup-record.ts";
 
 /** The maximum skew between two correct clocks. */
 export const CLOCK_ERROR_MS = 5_000;
+/** Well below the skew at which timestamps are replaced, because two marks are not set at the same time. */
+const GROUP_SKEW_MS_MAX = 2_000;
 
 type Clocks = Pick<BackupRecord, "until_ms" | "cluster_time_ms">;
 
@@ -40,6 +42,20 @@ export function isMistimed(record: BackupRecord): boolean {
     record.mistimed ??
     (record.index === 0 ? wallMs > record.until_ms + CLOCK_ERROR_MS : wallMs < record.until_ms)
   );
+}
+
+/** Whether some group's timestamps were ahead of the record's clock. They then do not show what preceded its time. */
+export function isAhead(record: BackupRecord): boolean {
+  if (record.clock_ahead !== undefined) return record.clock_ahead;
+  // Releases up to 0.12.0 lack the field. They set the root group's mark after those of the other groups.
+  const limitMs = markOf(record).wallMs + GROUP_SKEW_MS_MAX;
+  const isGroupAhead =
+    record.group_logs === undefined
+      ? record.index > 0 && typeof record.to === "string"
+      : Object.values(record.group_logs.at).some(
+          (to) => markOf({ ...record, side: { from: to, to } }).wallMs > limitMs,
+        );
+  return isGroupAhead || isMistimed(record) || uncertaintyIn(record)?.untilMs === record.until_ms;
 }
 
 /** The `reason` of a change file. Released versions parse this text. */

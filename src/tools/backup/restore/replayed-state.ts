@@ -6,11 +6,14 @@ import { compareBytes, equalBytes } from "../../../core/base/bytes.ts";
 import { hasRule } from "../../../core/base/cluster-version.ts";
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { TTL_MS_MIN } from "../../../core/base/limits.ts";
+import { decodeShape } from "../../../core/base/shape.ts";
 import { keyTagOf, passwordTagOf } from "../../../core/kv/access/certified.ts";
 import { isPrincipalRow, Principals, principalsMeta } from "../../../core/kv/access/principals.ts";
+import { AUDIT_ENTRY } from "../../../core/kv/audit/entry.ts";
 import { BRIEF_TTL_MS } from "../../../core/kv/expiries.ts";
 import type { KeyInterval, KeyRecord } from "../../../core/kv/key-record.ts";
 import { keyText, textBytes } from "../../../core/kv/key-text.ts";
+import { leaderLeaseIn } from "../../../core/kv/operations/configure.ts";
 import { backupsRow, changedRow, type SideEntry } from "../../../core/kv/side-log.ts";
 import type { Row } from "../../../core/kv/slot-effects.ts";
 import type { Expiry, Lease, StateRow } from "../../../core/kv/state.ts";
@@ -29,10 +32,10 @@ import { requireEngine } from "../../../system/io/lmdb-engine.ts";
 import { collectSpentBuffers } from "../../../system/io/spent-buffers.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { type BackupRecord, principalTag } from "../format/backup-record.ts";
-import { blocksIn, type SavedChange } from "../format/change-file.ts";
-import { isSetBack } from "../format/cycle-times.ts";
+import { type Block, blocksIn, type SavedChange } from "../format/change-file.ts";
 import { type Reading, withContent } from "../format/file-content.ts";
 import { type RowSource, type SeekableSink, writeRows } from "../snapshot/snapshot-job.ts";
+import { cutOf } from "./cut.ts";
 import { type RestorePlan, restorePointMsOf } from "./restore-plan.ts";
 
 const crypto = new SystemCrypto();
@@ -74,6 +77,8 @@ export class ReplayedState {
   readonly #copiedLeases = new Set<number>();
   /** Each key's last touch, by its text. Touches are applied last, because a later file may have an earlier put. */
   readonly #touches = new Map<string, { readonly revision: number; readonly expiry: Expiry }>();
+  /** The record of the last file. */
+  #applied: BackupRecord;
 
   private constructor(
     replaying: Replaying,
@@ -86,15 +91,17 @@ export class ReplayedState {
     this.#rows = new JoinedRows(join(path, "rows"), crypto);
     this.#base = base;
     this.#hasSideLog = plan.full.side !== undefined;
-    const nowMs = clusterTimeOf(restorePointMsOf(plan), plan.changes.at(-1) ?? plan.full);
-    this.#nowMs = Math.max(base.machine.timeMs, nowMs);
+    this.#applied = plan.full;
+    const [before = plan.full, last = plan.full] = [plan.changes.at(-2), plan.changes.at(-1)];
+    const { earliestMs } = clusterTimesOf(restorePointMsOf(plan), before, last);
+    this.#nowMs = Math.max(base.machine.timeMs, earliestMs);
   }
 
   /** Builds the state of a plan whose full backup is checked. The caller closes it. Rejects with BackupDamage. */
   static async of(plan: Omit<RestorePlan, "newest">, replaying: Replaying): Promise<ReplayedState> {
     // Further down, this failure could pass for a damaged file.
     requireEngine();
-    const { full, changes, atMs } = plan;
+    const { full, changes } = plan;
     const { scratch, job } = replaying;
     const path = await local(scratch, () => mkdtemp(join(scratch, "state-")));
     let state: ReplayedState | undefined;
@@ -105,14 +112,11 @@ export class ReplayedState {
         await state.#load(source.rows());
         return state;
       });
-      // Changes from before the clock was set back precede the restore point, whatever their timestamps.
-      const timedFrom = changes.findLastIndex((record, index) =>
-        isSetBack(changes[index - 1] ?? full, record.until_ms),
-      );
+      const cut = cutOf(plan);
       for (const [index, record] of changes.entries()) {
         job.onProgress(index / changes.length, `${index} of ${changes.length} incremental backups applied`);
         await replaying.directory.check(record, job.signal);
-        await loaded.apply(record, index < timedFrom ? undefined : atMs);
+        await loaded.apply(record, (block) => cut(block, index));
       }
       await loaded.#applyTouches();
       return loaded;
@@ -132,16 +136,22 @@ export class ReplayedState {
     );
   }
 
-  /** Applies a checked file's changes up to a point in time. */
-  apply(record: BackupRecord, atMs = Number.POSITIVE_INFINITY): Promise<void> {
+  /** Applies the next file, which must be checked; by default all of it. */
+  apply(record: BackupRecord, select = (block: Block) => block): Promise<void> {
+    const before = this.#applied;
+    this.#applied = record;
     return withContent(record, this.#replaying, async (pieces) => {
-      for await (const { changes, side } of blocksIn(pieces)) {
-        const wanted = changes.filter((one) => one.timeMs <= atMs && this.#wants(one.key) && !this.#has(one));
+      for await (const block of blocksIn(pieces)) {
+        const { changes, side } = select(block);
+        const wanted = changes.filter((one) => this.#wants(one.key) && !this.#has(one));
         if (this.#touches.size > 0) for (const change of wanted) this.#forgetTouch(change);
         await this.#put(
-          wanted.flatMap((change) => this.#rowsOf(change, clusterTimeOf(change.timeMs, record))),
+          wanted.flatMap((change) => {
+            const { latestMs } = clusterTimesOf(change.timeMs, before, record);
+            return this.#rowsOf(change, Math.min(latestMs, this.#nowMs));
+          }),
         );
-        if (this.#hasSideLog) await this.#applySide(side.filter(({ wallMs }) => wallMs <= atMs));
+        if (this.#hasSideLog) await this.#applySide(side);
       }
     });
   }
@@ -174,7 +184,7 @@ export class ReplayedState {
   /** Call it once, after the last change. */
   async snapshot(plan: RestorePlan, revocations: Revocations = {}): Promise<RestoredSnapshot> {
     const { withoutRevoked = false, reduced = [] } = revocations;
-    const { full, changes, newest } = plan;
+    const { full, newest } = plan;
     await this.#settleLeases();
     const revoked = [...new Set([...this.#principalsBesides(new Set(newest.principals)), ...reduced])];
     const present = [...this.#table("principals")].filter(({ id }) => isPrincipalRow(id));
@@ -201,7 +211,7 @@ export class ReplayedState {
       wall: { sinceMs: lastMs, lastMs },
       leaseCount: this.#rows.count("leases"),
       ...principalsMeta(new Set(Array.from(this.#table("principals"), ({ id }) => id))),
-      leaderLeaseMs: (changes.at(-1) ?? full).leader_lease_ms,
+      leaderLeaseMs: this.#leaderLeaseMs(plan),
     };
     const manifest = this.#rows.manifest({ ...this.#base, machine });
     const source = { manifest, rows: () => this.#allPages(manifest) };
@@ -349,6 +359,19 @@ export class ReplayedState {
     return hasKeys ? renewed : undefined;
   }
 
+  /** A record has the setting as of its time. Only the audit trail shows when it changed between two records. */
+  #leaderLeaseMs(plan: RestorePlan): number {
+    const atMs = restorePointMsOf(plan);
+    const known = plan.changes.findLast(({ until_ms }) => until_ms <= atMs) ?? plan.full;
+    let leaseMs = known.leader_lease_ms;
+    for (const { body } of this.#table("audit")) {
+      const entry = body && decodeShape(AUDIT_ENTRY, body);
+      if (typeof entry === "object" && entry.wallMs >= known.until_ms)
+        leaseMs = leaderLeaseIn(entry) ?? leaseMs;
+    }
+    return leaseMs;
+  }
+
   #principalsBesides(tags: ReadonlySet<string>): readonly string[] {
     return [...this.#table("principals")].flatMap(({ id, principal: one }) =>
       one &&
@@ -361,11 +384,11 @@ export class ReplayedState {
     );
   }
 
-  *#table<Table extends StateRow["table"]>(table: Table): Generator<RowOf<Table>, undefined> {
+  *#table<Table extends Row["table"] & RowTable>(table: Table): Generator<RowOf<Table>, undefined> {
     for (const page of this.#rows.pages(table)) yield* this.#decoded(page, table);
   }
 
-  #decoded<Table extends StateRow["table"]>(page: readonly StoredRow[], table: Table): RowOf<Table>[] {
+  #decoded<Table extends Row["table"]>(page: readonly StoredRow[], table: Table): RowOf<Table>[] {
     return page
       .map((row) => visibleRow(crypto, this.#base.machine, row))
       .filter((row): row is RowOf<Table> => row.table === table);
@@ -390,13 +413,19 @@ export class ReplayedState {
   }
 }
 
-type RowOf<Table> = Extract<StateRow, { table: Table }>;
+type RowOf<Table> = Extract<Row, { table: Table }>;
 
 function encoded(row: Row): StoredRow {
   return { ...stateOperation(crypto, ROOT_GROUP, row), table: row.table };
 }
 
-/** Cluster time stops while a cluster is down, so each record says how far it is from the wall clock. */
-function clusterTimeOf(wallMs: number, record: BackupRecord): number {
-  return wallMs - record.until_ms + record.cluster_time_ms;
+/**
+ * Bounds on the cluster time at a wall-clock time between two records. They differ if the cluster was down, because cluster
+ * time then stops, and the records do not say when. So that no TTL is shortened, a put gets the latest time, and the
+ * restore point the earliest.
+ */
+function clusterTimesOf(wallMs: number, before: BackupRecord, record: BackupRecord) {
+  const byClockOf = (one: BackupRecord): number => wallMs - one.until_ms + one.cluster_time_ms;
+  const earliestMs = Math.max(byClockOf(record), before.cluster_time_ms);
+  return { earliestMs, latestMs: Math.max(earliestMs, Math.min(byClockOf(before), record.cluster_time_ms)) };
 }

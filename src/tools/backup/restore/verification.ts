@@ -8,13 +8,14 @@ import type { InitialIdentity } from "../../../node/storage/format/identity-reco
 import { restoredState } from "../../../node/storage/state/initial-state.ts";
 import { withScratch } from "../../../system/files/scratch.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
-import { BackupDamage, type BackupDirectory } from "../format/backup-directory.ts";
+import { asDamage, BackupDamage, type BackupDirectory } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
 import { continues } from "../format/backup-record.ts";
 import type { Reading } from "../format/file-content.ts";
 import { newestOf } from "../format/histories.ts";
 import type { Generation } from "../format/series.ts";
 import { ReplayedState, type Replaying } from "./replayed-state.ts";
+import { planRestore } from "./restore-plan.ts";
 
 interface Verdict {
   readonly damages: readonly BackupDamage[];
@@ -79,7 +80,10 @@ class Verification {
     try {
       const { generations, series } = this.#replaying.directory;
       for (const generation of generations) await this.#verifyGeneration(generation);
-      const restoredKeys = newestOf(series).length === 1 ? await this.#restoreLast() : undefined;
+      const restoredKeys =
+        newestOf(series).length === 1
+          ? await this.#restoreLast().catch((error: unknown) => void this.#damages.push(asDamage(error)))
+          : undefined;
       return {
         damages: this.#damages,
         reachedMs: this.#reachedMs,
@@ -163,18 +167,19 @@ class Verification {
     await this.#dropFormer();
   }
 
-  /** Creates a node's data directory from the latest state, as a real restore does. */
+  /** Restores the latest state, and creates a node's data directory from it. The comparisons have applied more than its cut. */
   async #restoreLast(): Promise<number | undefined> {
-    const { scratch, job } = this.#replaying;
+    const { directory, scratch, job } = this.#replaying;
     if (this.#current === undefined || this.#last === undefined) return undefined;
-    await this.#dropFormer();
-    const { state, full } = this.#current;
-    const snapshot = await state.snapshot({
-      full,
-      changes: [this.#last],
-      atMs: undefined,
-      newest: this.#last,
-    });
+    await this.#dropStates();
+    const plan = await planRestore(
+      directory,
+      { generation: this.#last.folder },
+      { ...job, onNote: () => undefined },
+    );
+    const state = await ReplayedState.of(plan, this.#replaying);
+    this.#current = { full: plan.full, state };
+    const snapshot = await state.snapshot(plan);
     job.onProgress(undefined, "creating a data directory");
     const crypto = new SystemCrypto();
     const identity = trialIdentity();

@@ -1,15 +1,16 @@
 import type { Client } from "../../../client/client.ts";
 import type { KeyChange } from "../../../client/replies.ts";
-import { parseCursor } from "../../../client/watches/watch-cursor.ts";
+import { formatCursor } from "../../../client/watches/watch-cursor.ts";
 import { pointOfChange } from "../../../client/watches/watch-poll.ts";
-import { type Mark, nextRevisionOf, type WatchPosition } from "../../../client/watches/watch-position.ts";
-import { compareBytes, EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
+import { type Mark, nextRevisionOf, placedMarks } from "../../../client/watches/watch-position.ts";
+import { compareBytes, equalBytes } from "../../../core/base/bytes.ts";
 import { hasCode, isStillDeleting } from "../../../core/base/errors.ts";
+import type { GroupId } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import type { Position } from "../format/backup-record.ts";
 import { encodeBlock, type SavedChange } from "../format/change-file.ts";
+import { marksOf, type Place } from "../format/positions.ts";
 
-const ALL_KEYS = { start: EMPTY_BYTES, end: undefined };
 const BLOCK_BYTES = 256 * 1024;
 /** Approximate per-change overhead in a block, excluding the key and value. */
 const CHANGE_BYTES = 50;
@@ -30,7 +31,7 @@ export interface Feed {
   readonly job: Job;
   readonly write: (block: Uint8Array) => Promise<void>;
   /** Returns the timestamp to store with a change. */
-  readonly corrected: (timeMs: number) => number;
+  readonly corrected: (timeMs: number, place: Place) => number;
 }
 
 /** Resolves once no new change can be assigned this timestamp. Returns false if the history begins later. */
@@ -65,6 +66,28 @@ export async function presentPosition(client: Client, signal: AbortSignal): Prom
     } finally {
       watch.close();
     }
+  }
+}
+
+/**
+ * The present position, and a `cut` at or before it that has one revision for each group. Both follow every change
+ * acknowledged so far.
+ */
+export async function presentCut(
+  client: Client,
+  signal: AbortSignal,
+): Promise<{ readonly target: Position; readonly cut: Position }> {
+  for (;;) {
+    const { map } = await client.shards.view({ signal });
+    const target = await presentPosition(client, signal);
+    if (typeof target === "number") return { target, cut: target };
+    // A shard that moved meanwhile may have a revision of either group.
+    if ((await client.shards.view({ signal })).map.epoch !== map.epoch) continue;
+    const lanes = placedMarks(map, marksOf(target));
+    const lowest = new Map<GroupId, number>();
+    for (const { group, from } of lanes) lowest.set(group, Math.min(from, lowest.get(group) ?? from));
+    const marks = lanes.map((lane) => ({ ...lane, from: lowest.get(lane.group) ?? lane.from }));
+    return { target, cut: formatCursor(marks) };
   }
 }
 
@@ -128,18 +151,14 @@ export async function copyChanges(
   throw signal.reason;
 }
 
-function savedChange(change: KeyChange, corrected: (timeMs: number) => number): SavedChange {
+function savedChange(change: KeyChange, corrected: Feed["corrected"]): SavedChange {
   const { key, author } = change;
   const { revision, time } = pointOfChange(change);
   if (time === undefined)
     throw new HistoryGap("changes lack timestamps until all members run 0.3.0 or later");
-  const timeMs = corrected(time.getTime());
+  const timeMs = corrected(time.getTime(), { key, revision });
   const put = change.kind === "delete" ? undefined : { ...change.record, timeLeftMs: change.timeLeftMs };
   return { key, revision, timeMs, author, put };
-}
-
-function marksOf(position: Position): WatchPosition {
-  return typeof position === "number" ? [{ ...ALL_KEYS, from: position }] : parseCursor(position, ALL_KEYS);
 }
 
 function overlap(left: Mark, right: Mark): boolean {

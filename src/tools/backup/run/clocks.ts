@@ -1,9 +1,11 @@
+import type { WatchPosition } from "../../../client/watches/watch-position.ts";
 import { decodeShape } from "../../../core/base/shape.ts";
 import { clockEventIn, type TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
 import { AUDIT_ENTRY } from "../../../core/kv/audit/entry.ts";
 import type { SideEntry } from "../../../core/kv/side-log.ts";
-import type { BackupRecord } from "../format/backup-record.ts";
+import type { BackupRecord, Position } from "../format/backup-record.ts";
 import { CLOCK_ERROR_MS, isMistimed, skipsTime, uncertaintyText } from "../format/cycle-times.ts";
+import { isBefore, marksOf, type Place } from "../format/positions.ts";
 
 /** Maximum tolerated skew of the leader's clock. Unsynchronized clocks drift, but a steady offset is harmless. */
 const DRIFT_MS_MAX = 60_000;
@@ -26,6 +28,8 @@ export function hasJumped(before: Clocks, after: Clocks, elapsedMs: number): boo
 export class CycleTimes {
   readonly #last: BackupRecord;
   readonly #cycle: Clocks;
+  readonly #cut: WatchPosition;
+  readonly #changesMs: number;
   readonly #elapsedMs: () => number;
   /** How far past the backup cycle a valid timestamp may be. */
   readonly #marginMs: number;
@@ -40,9 +44,16 @@ export class CycleTimes {
   #hasLaterChanges = false;
 
   /** `changesMs` is the cluster's change timestamp when the backup cycle read the clocks, and `elapsedMs` counts from then. */
-  constructor(last: BackupRecord, cycle: Clocks, changesMs: number, elapsedMs: () => number) {
+  constructor(
+    last: BackupRecord,
+    cycle: Clocks & { readonly cut: Position },
+    changesMs: number,
+    elapsedMs: () => number,
+  ) {
     this.#last = last;
     this.#cycle = cycle;
+    this.#cut = marksOf(cycle.cut);
+    this.#changesMs = changesMs;
     this.#elapsedMs = elapsedMs;
     this.#marginMs = changesMs > cycle.until_ms + CLOCK_ERROR_MS ? 0 : CLOCK_ERROR_MS;
     this.#latestMs = [last.until_ms, last.until_ms];
@@ -53,13 +64,18 @@ export class CycleTimes {
     return this.#hasLaterChanges;
   }
 
-  /** The timestamp to store. A restore would skip a change dated in the future, so such a change gets the cycle's time. */
-  readonly corrected = (timeMs: number): number => {
+  /**
+   * The timestamp to store. A change that is dated in the future gets the cycle's time, at which it becomes restorable.
+   * One beyond the cut keeps its timestamp, and with it its order among the changes of the next cycle.
+   */
+  readonly corrected = (timeMs: number, place: Place): number => {
     const { until_ms: untilMs } = this.#cycle;
+    const isBeyond = !isBefore(place, this.#cut);
     this.#count++;
+    this.#hasLaterChanges ||= isBeyond;
     if (this.#isFuture(timeMs)) {
       this.#hasFuture = true;
-      return untilMs;
+      return isBeyond ? timeMs : untilMs;
     }
     // The first changes after a full backup begin before it.
     this.#hasPast ||= this.#last.index > 0 && timeMs < this.#last.until_ms - CLOCK_ERROR_MS;
@@ -75,7 +91,7 @@ export class CycleTimes {
   };
 
   /** The record's fields about clock errors. Call after the last change, with the timestamp of the cycle's mark. */
-  errors(markMs: number): Pick<BackupRecord, "mistimed" | "reason"> {
+  errors(markMs: number): Pick<BackupRecord, "mistimed" | "clock_ahead" | "reason"> {
     const [fromMs, untilMs] = [this.#last.until_ms, this.#cycle.until_ms];
     const mistimed = markMs < untilMs || this.#isFuture(markMs);
     const spans = [...this.#noted];
@@ -92,6 +108,7 @@ export class CycleTimes {
     };
     return {
       ...(mistimed && { mistimed }),
+      clock_ahead: this.#hasFuture || this.#changesMs > untilMs,
       ...(span.fromMs + 1 < span.untilMs && { reason: uncertaintyText(span) }),
     };
   }

@@ -14,6 +14,7 @@ import { type ClusterPoll, pollCluster } from "./cluster-poll.ts";
 import { type CopyReason, reasonText } from "./copy-reason.ts";
 import { type DiskRoom, NoRoom, type Shortfall } from "./disk-room.ts";
 import { addFullBackup } from "./full-backup.ts";
+import { followsAllGroups } from "./group-logs.ts";
 import { HistoryHolds } from "./history-holds.ts";
 import { addIncrementalBackup, hasChangedSince, nextRecordMs } from "./incremental-backup.ts";
 import { type KeepRule, keepRuleOf } from "./thinning.ts";
@@ -210,7 +211,7 @@ export class Cycles {
     if (last.folder_bytes - full.bytes > Math.max(CHANGES_BYTES_MIN, 2 * full.bytes)) return "size";
     if (this.#context.room?.gainsByCopy(last)) return "room";
     if (hasSideLog && last.side === undefined) return "upgrade";
-    if (map && !last.group_logs) return "shards";
+    if (map && !followsAllGroups(last.group_logs)) return "shards";
     if (hasSideLog) return undefined;
     // Without a side log, only a full backup has the verifiers of the secrets.
     const hasNewKey = last.principals.some((tag) => !full.principals.includes(tag));

@@ -7,7 +7,7 @@ import { hasJumped } from "./clocks.ts";
 import type { ClusterPoll } from "./cluster-poll.ts";
 import { type CopyReason, reasonText } from "./copy-reason.ts";
 import { withinRoom } from "./disk-room.ts";
-import { presentGroupLogs } from "./group-logs.ts";
+import { startGroupLogs } from "./group-logs.ts";
 import { presentSidePosition } from "./side-feed.ts";
 import { type KeepRule, keptRecords, withCopies } from "./thinning.ts";
 
@@ -44,8 +44,9 @@ export async function addFullBackup(
     };
     const { manifest } = await saveWhole(sink, undefined, { ...context, maxAgeMs: 0, needsQuorum: true });
     const { revision, keyCount: keys } = manifest.machine;
+    const after = await poll();
     // A principal that was created meanwhile may be missing in the snapshot.
-    const facts = { ...(await poll()).facts, principals: before.facts.principals };
+    const facts = { ...after.facts, principals: before.facts.principals };
     const earlier =
       keep === undefined
         ? Object.fromEntries(filled.map(({ name, count }) => [name, count]))
@@ -55,6 +56,7 @@ export async function addFullBackup(
       ...facts,
       ...start,
       ...jump,
+      clock_ahead: after.changesMs > facts.until_ms,
       revision,
       keys,
       folder_changes: 0,
@@ -73,7 +75,7 @@ async function startPositions(
 ): Promise<Pick<BackupRecord, "from" | "to" | "side" | "group_logs" | "after_gap">> {
   const side = hasSideLog && (last?.side?.to ?? (await presentSidePosition(context)));
   const position = last?.to ?? (await presentPosition(context.client, context.job.signal));
-  const logs = map && (await presentGroupLogs(map, context));
+  const logs = map && (await startGroupLogs(map, last?.group_logs, context));
   return {
     from: position,
     to: position,

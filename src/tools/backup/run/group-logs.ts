@@ -7,13 +7,24 @@ import { copySideLog, isQuiet, presentSidePosition, type Reader, sidePageAt } fr
 
 // A touch under a sharded prefix is only in the side log of the key's group. That log begins with a backup's first
 // mark, and ends with the group. So a backup follows the groups that existed at its full backup. If a group is added or
-// removed, or has discarded entries, the positions are undefined and a full backup is needed to capture all TTLs.
+// removed, or has discarded entries, a full backup is needed to capture all TTLs. The other groups are followed meanwhile.
 
-/** Enables the groups' side logs. Call before taking the snapshot. */
-export async function presentGroupLogs(map: ShardMap, reader: Reader): Promise<GroupLogs | undefined> {
+/** The `next` of logs that lack a group. No map has it. */
+const INCOMPLETE = 0;
+
+export function followsAllGroups(logs: GroupLogs | undefined): boolean {
+  return logs !== undefined && logs.next !== INCOMPLETE;
+}
+
+/** Continues the logs of the previous generation, and enables those of the other groups. Call before taking the snapshot. */
+export async function startGroupLogs(
+  map: ShardMap,
+  previous: GroupLogs | undefined,
+  reader: Reader,
+): Promise<GroupLogs | undefined> {
   const at: Record<string, string> = {};
   for (const { id: group } of map.groups.filter(({ isLost }) => !isLost)) {
-    const position = await unlessGone(presentSidePosition({ ...reader, group }));
+    const position = previous?.at[group] ?? (await unlessGone(presentSidePosition({ ...reader, group })));
     if (position === undefined) return undefined;
     at[group] = position;
   }
@@ -28,15 +39,11 @@ export async function areGroupsQuiet(logs: GroupLogs, map: ShardMap, reader: Rea
       : undefined;
     if (page === undefined || !isQuiet(page)) return false;
   }
-  return logs.next === map.nextGroup;
+  return logs.next === map.nextGroup || !followsAllGroups(logs);
 }
 
 /** Writes the new entries of every group that still has them. */
-export async function copyGroupLogs(
-  logs: GroupLogs,
-  map: ShardMap,
-  feed: Feed & Reader,
-): Promise<GroupLogs | undefined> {
+export async function copyGroupLogs(logs: GroupLogs, map: ShardMap, feed: Feed & Reader): Promise<GroupLogs> {
   const at: Record<string, string> = {};
   let isWhole = logs.next === map.nextGroup;
   for (const [group, from] of positionsIn(logs)) {
@@ -44,7 +51,7 @@ export async function copyGroupLogs(
     if (to === undefined) isWhole = false;
     else at[group] = to;
   }
-  return isWhole ? { ...logs, at } : undefined;
+  return { next: isWhole ? logs.next : INCOMPLETE, at };
 }
 
 function positionsIn({ at }: GroupLogs): (readonly [GroupId, string])[] {

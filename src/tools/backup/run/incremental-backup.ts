@@ -7,6 +7,7 @@ import {
   HistoryGap,
   hasReached,
   passTime,
+  presentCut,
   presentPosition,
   revisionBefore,
 } from "./change-feed.ts";
@@ -50,9 +51,9 @@ export async function addIncrementalBackup(
 ): Promise<{ readonly record: BackupRecord; readonly hasLaterChanges: boolean }> {
   const { client, clock, job, writer, settings, backupId } = context;
   const facts = { ...poll.facts, until_ms: nextRecordMs(poll, last) };
-  const times = new CycleTimes(last, facts, poll.changesMs, () => clock.nowMs() - poll.startMs);
   await passTime(client, facts.until_ms, job.signal);
-  const { target, keys } = await targetOf(context, poll.leader);
+  const { target, cut, keys } = await targetOf(context, poll.leader);
+  const times = new CycleTimes(last, { ...facts, cut }, poll.changesMs, () => clock.nowMs() - poll.startMs);
   // Never the record's recipients: anyone who can write to the directory can edit those.
   const recipients = [...settings.recipients];
   const file = { folder: last.folder, index: last.index + 1, recipients, bytesBefore: last.folder_bytes };
@@ -72,6 +73,7 @@ export async function addIncrementalBackup(
       ...facts,
       from: last.to,
       to,
+      ...(cut !== to && { cut }),
       ...(side && { side }),
       ...(logs && { group_logs: logs }),
       revision: Math.max(last.revision, revisionBefore(to)),
@@ -87,9 +89,10 @@ export async function addIncrementalBackup(
 async function targetOf(
   { client, job }: BackupContext,
   leader: PolledMember,
-): Promise<{ readonly target: Position; readonly keys?: number }> {
-  const target = await presentPosition(client, job.signal);
-  if (typeof target === "string") return { target };
+): Promise<{ readonly target: Position; readonly cut: Position; readonly keys?: number }> {
+  const present = await presentCut(client, job.signal);
+  if (typeof present.target === "string") return present;
   const { revision, keys, groups } = await client.status(leader.address, { signal: job.signal });
-  return groups === undefined && revision + 1 >= target ? { target: revision + 1, keys } : { target };
+  const target = revision + 1;
+  return groups === undefined && target >= present.target ? { target, cut: target, keys } : present;
 }

@@ -4,6 +4,7 @@ import { type GroupId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { BackupProgress } from "../../../core/kv/backup-holds.ts";
 import type { SideEntry, SidePage } from "../../../core/kv/side-log.ts";
 import { encodeBlock } from "../format/change-file.ts";
+import { placeOf } from "../format/positions.ts";
 import { type Feed, HistoryGap } from "./change-feed.ts";
 
 // A side log position consists of the ID, revision and both timestamps of the last entry read. Together they uniquely
@@ -78,7 +79,7 @@ export async function copySideLog(from: string, feed: SideFeed): Promise<string>
     const side = page.entries
       .slice(1)
       .filter(({ change }) => change.kind !== "mark")
-      .map((entry) => ({ ...entry, wallMs: corrected(entry.wallMs) }));
+      .map((entry) => ({ ...entry, wallMs: corrected(entry.wallMs, placeOf(entry)) }));
     for (const entry of side) onSideEntry?.(entry);
     if (side.length > 0) await write(encodeBlock({ changes: [], side }));
     if (page.first + page.entries.length > newest) return endOf(page);

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { revisionIn } from "../../../../src/client/past/revisions.ts";
+import { present } from "../../../../src/core/base/assert.ts";
 import { keyText } from "../../../../src/core/kv/key-text.ts";
 import { Volume } from "../../../../src/lab/disk/volume.ts";
 import { withScratch } from "../../../../src/system/files/scratch.ts";
@@ -18,6 +19,7 @@ t.test(
   "a backup has the TTLs that touches gave under a sharded prefix, while groups come and go",
   async (t) => {
     const { cluster, client, ended, node } = virtualCluster(3);
+    for (const { host } of cluster.members) host.jumpWallClock(node(1).host.wallMs() - host.wallMs());
     const disk = new TrialDisk(new Volume());
     const writer = await BackupWriter.open("/backup", disk);
     const settings = { recipients: [], fullEveryMs: HOUR_MS, keep: {} };
@@ -77,6 +79,17 @@ t.test(
     await touch(3);
     await backUp(3);
     await check(2, last.until_ms);
+
+    // These touches follow a generation's last file, and precede the next full backup, which makes the second poll.
+    const watermark = client.operator.watermark.bind(client.operator);
+    let polls = 0;
+    client.operator.watermark = async (options) => {
+      if (++polls === 2) await Promise.all(keys.map((key) => client.touch(key, 6 * HOUR_MS)));
+      return watermark(options);
+    };
+    cycles.endGeneration(last.folder);
+    await check(6, present((await backUp(6)).full, "it was due").until_ms - 1);
+
     await touch(4);
     await spread("s/", 0);
     await cluster.runFor(45_000);

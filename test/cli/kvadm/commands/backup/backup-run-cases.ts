@@ -175,7 +175,7 @@ export function runCases(t: Test, fixture: BackupFixture): void {
     const { revision } = await client.put("future", "");
     const begunMs = Date.now() - HOUR_MS;
     const last = present(new BackupDirectory(join(root, "main")).newestRecord(t.error), "it has records");
-    const cycle = { until_ms: begunMs, cluster_time_ms: begunMs };
+    const cycle = { until_ms: begunMs, cluster_time_ms: begunMs, cut: revision + 1 };
     const job = {
       signal: new AbortController().signal,
       onProgress: () => undefined,
