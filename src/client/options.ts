@@ -202,7 +202,7 @@ export interface WatchOptions extends IntervalOptions, AtOptions {
   readonly key?: Bytes;
   /** The first revision to report; by default the next one. */
   readonly from?: number;
-  /** Resumes a watch of the same keys from its `cursor`. A watch over a sharded prefix needs it instead of `from`. */
+  /** Resumes a watch of the same keys exactly, from its `cursor` or the ID of a server-sent event. */
   readonly cursor?: string;
   /** How the current revision is read when `from` is omitted. `sequential` needs no leader. */
   readonly consistency?: "linearizable" | "sequential";

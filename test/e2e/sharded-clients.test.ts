@@ -73,7 +73,7 @@ await withScope(async (scope) => {
       );
       t.same(byKey(await changesOf(all, changes.length)), byKey(changes));
       t.same(await changesOf(one, ofOne.length), ofOne);
-      t.equal(one.cursor, undefined);
+      t.match(one.cursor, /^c752f6331\.\.sg-\w+$/, "one key has one revision");
       const first = client.watch({ prefix: "u/", from: loaded + 1 });
       const head = await changesOf(first, changes.length - 7);
       const tail = await changesOf(client.watch({ prefix: "u/", cursor: `${first.cursor}` }), 7);

@@ -14,7 +14,9 @@ import type { WatchOptions } from "../options.ts";
 import type { WatchEvent } from "../replies.ts";
 import { fingerprintOf, KnownKeys } from "./known-keys.ts";
 import { Watch } from "./watch.ts";
+import { formatCursor } from "./watch-cursor.ts";
 import { midDeletePosition } from "./watch-poll.ts";
+import type { Cursor } from "./watch-position.ts";
 
 /** A listing does not include the change that produced each key. */
 const LISTED = {
@@ -44,8 +46,8 @@ export class CurrentWatch implements AsyncIterable<WatchEvent> {
   readonly #wantsProgress: boolean;
   readonly #known = new KnownKeys();
   #watch: Watch;
-  #held: Change | undefined;
-  #cursor: string | undefined;
+  #held: { readonly change: Change; readonly cursor: Cursor | undefined } | undefined;
+  #cursor: Cursor | undefined;
   #isInitial = true;
   readonly #stop = new AbortController();
   readonly #onEnd: () => void;
@@ -65,7 +67,7 @@ export class CurrentWatch implements AsyncIterable<WatchEvent> {
 
   /** See `Watch.cursor`. Undefined while keys are being listed. */
   get cursor(): string | undefined {
-    return this.#cursor;
+    return this.#cursor && formatCursor(this.#cursor);
   }
 
   /** Ends the iteration. Idempotent. */
@@ -132,14 +134,15 @@ export class CurrentWatch implements AsyncIterable<WatchEvent> {
     const watch = this.#watch;
     // The first event is a progress event, which completes the listing.
     for await (const event of watch) {
-      if (event.kind !== "progress") yield* this.#hold(event);
+      if (event.kind !== "progress") yield* this.#hold(event, Watch.cursorOf(watch));
       const midDelete = midDeletePosition(event);
       if (midDelete !== undefined) this.#known.needsVerifying = true;
       // Verification lists all keys, so it runs at most once per page.
       if (midDelete === "inner" || Watch.isMidRevision(watch)) continue;
       if (await this.#known.awaitsDeletes(() => Watch.list(watch, event.revision, true))) continue;
-      this.#cursor = watch.cursor;
-      yield* this.#release(true);
+      const released = this.#release(true);
+      this.#cursor = Watch.cursorOf(watch);
+      yield* released;
       if (event.kind === "progress" && this.#wantsProgress)
         yield this.#isInitial ? { ...event, ready: true } : event;
       this.#isInitial = false;
@@ -161,16 +164,18 @@ export class CurrentWatch implements AsyncIterable<WatchEvent> {
   }
 
   /** Buffers a change and returns the previously buffered one. */
-  #hold(change: Change): readonly Change[] {
+  #hold(change: Change, cursor?: Cursor): readonly Change[] {
     const released = this.#release(false);
     this.#known.apply(change);
-    this.#held = change;
+    this.#held = { change, cursor };
     return released;
   }
 
   #release(endsRevision: boolean): readonly Change[] {
     const held = this.#held;
     this.#held = undefined;
-    return held === undefined ? [] : [Object.assign(held, { endsRevision })];
+    if (held === undefined) return [];
+    this.#cursor = held.cursor;
+    return [Object.assign(held.change, { endsRevision })];
   }
 }

@@ -11,11 +11,17 @@ import type { Scope } from "../../core/kv/shards/shard.ts";
 import type { EventItem } from "../../core/wire/reply-messages.ts";
 import { MOVED_RETRY_MS } from "../calls/sections.ts";
 import type { WatchEvent } from "../replies.ts";
-import { formatCursor } from "./watch-cursor.ts";
 import type { WatchPage, WatchPlan, WatchSource } from "./watch-poll.ts";
 import { eventsOf, markMidDelete, pollPage, WAIT_MS } from "./watch-poll.ts";
-import type { Lane, WatchPosition } from "./watch-position.ts";
-import { advanced, lanesOf, nextRevisionOf, placedMarks } from "./watch-position.ts";
+import type { Cursor, Lane, Unfinished, WatchPosition } from "./watch-position.ts";
+import {
+  advanced,
+  cursorAt,
+  hasOneRevision,
+  lanesOf,
+  nextRevisionOf,
+  placedMarks,
+} from "./watch-position.ts";
 
 /** After this many consecutive `moved` responses to one lane with no move in progress, assume a needed move was pruned. */
 const LOST_AFTER = 100;
@@ -26,6 +32,12 @@ interface LanePoll {
   readonly waitMs: number;
   readonly stop: AbortController;
   outcome?: { readonly page: WatchPage } | { readonly error: unknown };
+}
+
+/** A change that is yet to be reported, and its number among the lane's changes of its revision. */
+interface Numbered {
+  readonly item: EventItem;
+  readonly number: number;
 }
 
 /**
@@ -39,47 +51,44 @@ export class SpreadWatch {
   /** In start order, so that a busy group cannot starve the others. */
   readonly #polls = new Map<string, LanePoll>();
   #position: WatchPosition;
-  /** The lane whose page is being read, and the revision at which that page ends. */
-  #reading: { readonly lane: Lane; readonly next: number } | undefined;
+  #unfinished: Unfinished | undefined;
+  /** The lane whose page is being read, the revision at which that page ends, and the numbers of its remaining events. */
+  #reading: { readonly lane: Lane; readonly next: number; readonly numbers: Iterator<Numbered> } | undefined;
   /**
-   * A lane whose page ended within a revision. It is read before all others, so that the events of one revision stay
-   * together. Its last new change is held back, because the rest of the revision may have been reported already.
+   * Where the next page begins, if that is within a revision. It is read before all others, so that the events of one revision
+   * stay together. The last new change is held back, because the rest of the revision may have been reported already.
    */
-  #unfinished:
-    | { readonly lane: Lane; readonly skip: number; readonly held: readonly EventItem[] }
-    | undefined;
-  #needsCursor: boolean;
+  #rest: (Unfinished & { readonly held: readonly Numbered[] }) | undefined;
+  /** False while all keys have one tag, because a revision is then enough to resume the watch. */
+  #spansTags: boolean;
   /** By `placeOf`, because the pages of other lanes say nothing about a refused one. */
   readonly #movedInARow = new Map<string, number>();
   #onOutcome: (() => void) | undefined;
 
-  /** `from` is the revision that the watch had reached in the root group. It is ignored if the plan has a position. */
-  constructor(
-    plan: WatchPlan,
-    source: WatchSource,
-    { from, signal }: { readonly from: number; readonly signal: AbortSignal },
-  ) {
+  constructor(plan: WatchPlan, source: WatchSource, signal: AbortSignal) {
     this.#plan = plan;
     this.#source = source;
     this.#signal = signal;
-    this.#position = plan.position ?? [{ start: plan.start, end: plan.end, from }];
-    this.#needsCursor = plan.position !== undefined;
+    const { marks, unfinished } = plan.cursor;
+    this.#position = marks;
+    this.#unfinished = unfinished;
+    this.#rest = unfinished && { ...unfinished, held: [] };
+    this.#spansTags = !hasOneRevision(plan.cursor);
     signal.addEventListener("abort", () => this.#keepOnly(new Map()), { once: true });
   }
 
-  /** Undefined while all keys have one tag, because a revision is then enough to resume the watch. */
-  get cursor(): string | undefined {
-    return this.#needsCursor ? formatCursor(this.#position) : undefined;
+  get cursor(): Cursor {
+    if (this.#spansTags) return { marks: this.#position, unfinished: this.#unfinished };
+    return cursorAt(this.#plan, { from: this.#position[0]?.from ?? 0, skip: this.#unfinished?.skip ?? 0 });
+  }
+
+  get isMidRevision(): boolean {
+    return this.#unfinished !== undefined;
   }
 
   /** The position, divided among the groups that have the next changes. */
   get marks(): readonly Lane[] {
     return placedMarks(this.#source.map, this.#position);
-  }
-
-  /** The lane whose events are being reported, if the watch has a cursor. */
-  get lane(): Lane | undefined {
-    return this.#needsCursor ? this.#reading?.lane : undefined;
   }
 
   /** Whether some of the requests of `first` are still pending. */
@@ -119,51 +128,76 @@ export class SpreadWatch {
 
   /** Call before delivering an event. */
   pass(event: WatchEvent): void {
-    if (this.#reading !== undefined && event.kind !== "progress" && event.endsRevision)
-      this.#position = advanced(this.#position, this.#reading.lane, event.revision + 1);
+    if (this.#reading === undefined || event.kind === "progress") return;
+    const { lane, numbers } = this.#reading;
+    const { revision: from, endsRevision } = event;
+    const skip = numbers.next().value.number;
+    if (endsRevision || this.#unfinished?.from !== from)
+      this.#position = advanced(this.#position, lane, endsRevision ? from + 1 : from);
+    this.#unfinished = endsRevision ? undefined : { ...lane, from, skip };
   }
 
   async #page(waitMs: number): Promise<readonly WatchEvent[] | undefined> {
     this.#endPage();
-    const lanes =
-      this.#unfinished === undefined ? this.#lanes() : new Map([["unfinished", this.#unfinished.lane]]);
+    const rest = this.#rest;
+    const lanes = rest === undefined ? this.#lanes() : new Map([["rest", this.#laneOf(rest)]]);
     // The other polls outlast an unfinished revision. An idle lane whose poll is always canceled would fall out of the history.
-    if (this.#unfinished === undefined) this.#keepOnly(lanes);
+    if (rest === undefined) this.#keepOnly(lanes);
     for (const [name, lane] of lanes)
       if (!this.#polls.has(name) && !this.#signal.aborted) this.#polls.set(name, this.#poll(lane, waitMs));
     const { lane, outcome } = (await this.#answered(lanes)) ?? {};
     if (lane === undefined || outcome === undefined) return undefined;
     if ("error" in outcome) return this.#onError(lane, outcome.error);
     const { events: items, next, skip } = outcome.page;
-    const unreported = items.filter(({ key, revision }) => revision >= this.nextRevisionOf(key));
-    const ready = [...(this.#unfinished?.held ?? []), ...unreported];
-    const held = ready.at(-1)?.revision === next ? ready.splice(-1) : [];
-    const events = eventsOf(ready, next);
+    const unreported = numbered(items, lane.from, rest?.skip ?? 0).filter(
+      ({ item }) => item.revision >= this.nextRevisionOf(item.key),
+    );
+    const ready = [...(rest?.held ?? []), ...unreported];
+    const held = ready.at(-1)?.item.revision === next ? ready.splice(-1) : [];
+    const events = eventsOf(
+      ready.map(({ item }) => item),
+      next,
+    );
     if (outcome.page.midDelete) markMidDelete(events);
     this.#movedInARow.delete(placeOf(lane));
-    this.#reading = { lane, next };
-    this.#unfinished = skip === 0 ? undefined : { lane: { ...lane, from: next }, skip, held };
+    this.#reading = { lane, next, numbers: ready.values() };
+    this.#rest = skip === 0 ? undefined : { ...lane, from: next, skip, held };
     if (events[0]?.kind === "progress") this.#endPage();
     return events;
   }
 
   #endPage(): void {
-    if (this.#reading !== undefined)
-      this.#position = advanced(this.#position, this.#reading.lane, this.#reading.next);
+    if (this.#reading === undefined) return;
+    const { lane, next } = this.#reading;
+    this.#position = advanced(this.#position, lane, next);
+    if (this.#unfinished?.from !== next) this.#unfinished = undefined;
     this.#reading = undefined;
+  }
+
+  /** The count in a revision applies only to the same keys, so they stay in one lane even if they have parted since. */
+  #laneOf({ start, end, scope, from }: Unfinished): Lane {
+    const mark = { start, end, from, ...(scope && { scope }) };
+    return { ...mark, group: this.#placed([mark])[0]?.group ?? ROOT_GROUP };
+  }
+
+  /** Throws if a group that had the next changes is gone. */
+  #placed(position: WatchPosition): readonly Lane[] {
+    const map = this.#source.map;
+    const marks = placedMarks(map, position);
+    const gone = marks.find(({ group }) => group !== ROOT_GROUP && groupOf(map, group) === undefined);
+    if (gone !== undefined) throw forgotten(map, gone);
+    return marks;
   }
 
   #lanes(): ReadonlyMap<string, Lane> {
     const map = this.#source.map;
-    const marks = placedMarks(map, this.#position);
+    const marks = this.#placed(this.#position);
     const sharded = marks.find(
       ({ scope }) => scope !== undefined && locate([scope], this.#plan).kind === "spread",
     )?.scope;
-    if (sharded !== undefined && !this.#needsCursor) this.#refuseForeignRevision(map, sharded.prefix);
-    this.#needsCursor ||= sharded !== undefined;
+    if (sharded !== undefined && !this.#spansTags) this.#refuseForeignRevision(map, sharded.prefix);
+    this.#spansTags ||= sharded !== undefined;
     this.#position = marks;
-    const gone = marks.find(({ group }) => group !== ROOT_GROUP && groupOf(map, group) === undefined);
-    if (gone !== undefined) throw forgotten(map, gone);
     const starting = marks.filter(({ from }) => from === 0);
     return lanesOf(map, starting.length > 0 ? starting : marks);
   }
@@ -190,7 +224,7 @@ export class SpreadWatch {
   #poll(lane: Lane, waitMs: number): LanePoll {
     const poll: LanePoll = { lane, waitMs, stop: new AbortController() };
     const { signal } = poll.stop;
-    const skip = this.#unfinished?.skip ?? 0;
+    const skip = this.#rest?.skip ?? 0;
     void pollPage(this.#source, this.#plan, { ...lane, skip, waitMs }, { signal })
       .then(
         (page) => {
@@ -220,20 +254,29 @@ export class SpreadWatch {
 
   #onError(lane: Lane, error: unknown): undefined {
     if (!(error instanceof KvdError && hasCode(error, "moved"))) throw error;
-    // The lane may be split differently now, so its revision is read again from the start. The watch discards
-    // duplicates.
-    this.#unfinished = undefined;
     const map = this.#source.map;
     const { oldest = 0 } = error.failure;
     const lost = this.marks.find(
       (mark) => mark.group === lane.group && mark.from < oldest && wasReleased(map, mark),
     );
     if (lost !== undefined) throw forgotten(map, lost);
-    if (map.move !== undefined || map.past.length < PAST_MOVES_MAX) return;
+    // A node of 0.12.0 cannot finish a revision whose keys were sharded afterwards.
+    const mayBeRefused = map.past.length >= PAST_MOVES_MAX || (this.#rest !== undefined && !lane.scope);
+    if (map.move !== undefined || !mayBeRefused) return;
     const count = (this.#movedInARow.get(placeOf(lane)) ?? 0) + 1;
     if (count > LOST_AFTER) throw forgotten(map, lane);
     this.#movedInARow.set(placeOf(lane), count);
   }
+}
+
+/** Numbers the changes of a page that begins after `skip` changes of revision `from`. */
+function numbered(items: readonly EventItem[], from: number, skip: number): readonly Numbered[] {
+  let [revision, number] = [from, skip];
+  return items.map((item) => {
+    number = item.revision === revision ? number + 1 : 1;
+    revision = item.revision;
+    return { item, number };
+  });
 }
 
 function placeOf({ group, from }: Lane): string {

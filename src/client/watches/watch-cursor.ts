@@ -1,3 +1,13 @@
+// A cursor is the whole position of a watch. The library, kvcli, and each form of the HTTP API hand out and accept the same text,
+// which is safe in URLs, headers and shells:
+//
+//   cSECTION_SECTION...          a section is START.PREFIX in hexadecimal, and then .COUNT-REVISION for each run of shards
+//   ...~INDEX.COUNT-SKIP...      inside a revision: the shards of this section whose SKIP is not 0 have had that many changes of it
+//   ...~from                     the revision is the caller's choice, so it may lie in the future
+//
+// Other numbers are in base 36. Release 0.12.0 ignores all that follows `~`, so it repeats a revision, but misses nothing.
+// An event ID abbreviates a cursor that has one revision: `42` follows revision 42, and `42.3` its third change.
+
 import { compareBytes, EMPTY_BYTES, equalBytes, fromHex, toHex } from "../../core/base/bytes.ts";
 import type { KvdError } from "../../core/base/errors.ts";
 import { PREFIX_BYTES_MAX } from "../../core/base/limits.ts";
@@ -7,33 +17,71 @@ import type { KeyInterval } from "../../core/kv/key-record.ts";
 import type { ShardSet } from "../../core/kv/shards/shard.ts";
 import { ALL_SHARDS, SHARD_COUNT, shardBit, shardsIn } from "../../core/kv/shards/shard.ts";
 import { misuse } from "../arguments/misuse.ts";
-import type { Mark, WatchPosition } from "./watch-position.ts";
+import type { Cursor, Mark, Offset, Unfinished } from "./watch-position.ts";
+import { cursorAt } from "./watch-position.ts";
 
-/**
- * A cursor is safe in URLs, headers and shells. It consists of `c` followed by `_`-separated sections. A section is
- * START.PREFIX in hexadecimal, and then .COUNT-REVISION for each run of shards, in base 36. An event stream may append `~` and its own position.
- */
 const SECTION = /^((?:[0-9a-f]{2})*)\.((?:[0-9a-f]{2})*)((?:\.[0-9a-z]{1,2}-[0-9a-z]{1,11})+)$/;
+const UNFINISHED = /^([0-9a-z]{1,3})((?:\.[0-9a-z]{1,2}-[0-9a-z]{1,4})+)$/;
+const CHOSEN = "from";
+/** What 0.12.0 appends to the ID of an event. It depends on that node's requests, so the revision is repeated instead. */
+const OLD_OFFSET = /^\w+\.\d{1,6}$/;
+const ONE_REVISION = /^c[0-9a-f]*\.\.sg-(\w+)(?:~from|~0\.sg-(\w+))?$/;
+const EVENT_ID = /^(\d{1,16})(?:\.(\d{1,6}))?$/;
 
 /** Formats a cursor. The watch must have started in all groups. */
-export function formatCursor(position: WatchPosition): string {
-  const sections = new Map<string, number[]>();
-  for (const { start, scope, from } of position.toSorted((left, right) =>
-    compareBytes(left.start, right.start),
-  )) {
-    const name = `${toHex(start)}.${toHex(scope?.prefix ?? EMPTY_BYTES)}`;
-    const revisions = sections.get(name);
-    if (revisions === undefined) sections.set(name, new Array<number>(SHARD_COUNT).fill(from));
-    else for (const shard of shardsIn(scope?.shards ?? 0n)) revisions[shard] = from;
+export function formatCursor({ marks, unfinished, isChosen }: Cursor): string {
+  const sections = new Map<string, Mark[]>();
+  for (const mark of marks.toSorted((left, right) => compareBytes(left.start, right.start))) {
+    const start = toHex(mark.start);
+    sections.set(start, [...(sections.get(start) ?? []), mark]);
   }
-  return `c${[...sections].map(([name, revisions]) => name + runsText(revisions)).join("_")}`;
+  const parts = [...sections].map(([start, parts]) => {
+    return `${start}.${toHex(parts[0]?.scope?.prefix ?? EMPTY_BYTES)}${runsText(parts, parts[0]?.from ?? 0)}`;
+  });
+  const text = `c${parts.join("_")}`;
+  if (unfinished === undefined) return isChosen ? `${text}~${CHOSEN}` : text;
+  const index = [...sections.keys()].indexOf(toHex(unfinished.start));
+  return `${text}~${index.toString(36)}${runsText([{ ...unfinished, from: unfinished.skip }], 0)}`;
 }
 
-/** Throws `bad_request` unless the text is a valid watch cursor for this interval. */
-export function parseCursor(text: string, interval: KeyInterval): WatchPosition {
-  const marks: Mark[] = [];
+/** Throws `bad_request` unless the text is a valid cursor for this interval, or an event ID. */
+export function parseCursor(text: string, interval: KeyInterval): Cursor {
+  const [, revision, count = 0] = EVENT_ID.exec(text) ?? [];
+  if (revision !== undefined) {
+    const skip = Number(count);
+    const from = Number(revision) + (text.includes(".") ? 0 : 1);
+    if (from === 0 || !Number.isSafeInteger(from)) throw foreignCursor();
+    return cursorAt(interval, { from, skip });
+  }
+  const [head = "", suffix, surplus] = text.split("~");
+  if (!head.startsWith("c") || surplus !== undefined) throw foreignCursor();
+  const sections = sectionsIn(head.slice(1), interval);
+  const marks = sections.flat();
+  if (suffix === undefined || OLD_OFFSET.test(suffix)) return { marks };
+  return suffix === CHOSEN
+    ? { marks, isChosen: true }
+    : { marks, unfinished: unfinishedIn(suffix, sections) };
+}
+
+/** Where a cursor continues, if it has one revision for all keys. */
+export function offsetOf(cursor: string): Offset | undefined {
+  const [, from, skip = "0"] = ONE_REVISION.exec(cursor) ?? [];
+  return from === undefined
+    ? undefined
+    : { from: Number.parseInt(from, 36), skip: Number.parseInt(skip, 36) };
+}
+
+/** The short form of a cursor, if it has one. Scripts read these as revisions. */
+export function eventIdOf(cursor: string): string {
+  const offset = offsetOf(cursor);
+  if (offset === undefined) return cursor;
+  return offset.skip === 0 ? `${offset.from - 1}` : `${offset.from}.${offset.skip}`;
+}
+
+function sectionsIn(text: string, interval: KeyInterval): readonly (readonly Mark[])[] {
+  const sections: Mark[][] = [];
   let { end } = interval;
-  for (const section of text.slice(1).replace(/~.*/, "").split("_").reverse()) {
+  for (const section of text.split("_").reverse()) {
     const [, startHex, prefixHex = "", runs = ""] = SECTION.exec(section) ?? [];
     const start = startHex === undefined ? undefined : fromHex(startHex);
     const prefix = fromHex(prefixHex) ?? EMPTY_BYTES;
@@ -44,37 +92,60 @@ export function parseCursor(text: string, interval: KeyInterval): WatchPosition 
       !isWithin(prefix, { start, end })
     )
       throw foreignCursor();
-    for (const { shards, from } of runsOf(runs)) {
-      if (prefix.length === 0 && shards !== ALL_SHARDS) throw foreignCursor();
-      marks.push({ start, end, from, ...(prefix.length === 0 ? {} : { scope: { prefix, shards } }) });
-    }
+    const marks = runsOf(runs).map(({ shards, value: from }) => {
+      if (from === 0 || (prefix.length === 0 && shards !== ALL_SHARDS)) throw foreignCursor();
+      return { start, end, from, ...(prefix.length === 0 ? {} : { scope: { prefix, shards } }) };
+    });
+    sections.unshift(marks);
     end = start;
   }
-  if (!text.startsWith("c") || end === undefined || !equalBytes(end, interval.start)) throw foreignCursor();
-  return marks;
+  if (end === undefined || !equalBytes(end, interval.start)) throw foreignCursor();
+  return sections;
 }
 
-function runsText(revisions: readonly number[]): string {
+/** The unfinished revision is the lowest one of its shards. */
+function unfinishedIn(text: string, sections: readonly (readonly Mark[])[]): Unfinished {
+  const [, index = "", runs = ""] = UNFINISHED.exec(text) ?? [];
+  const begun = runsOf(runs).filter(({ value }) => value > 0);
+  const shards = begun.reduce((all, run) => all | run.shards, 0n);
+  const [mark] = (sections[Number.parseInt(index, 36)] ?? [])
+    .filter(({ scope }) => scope === undefined || (scope.shards & shards) !== 0n)
+    .sort((left, right) => left.from - right.from);
+  if (mark === undefined || begun[0] === undefined) throw foreignCursor();
+  return { ...mark, ...(mark.scope && { scope: { ...mark.scope, shards } }), skip: begun[0].value };
+}
+
+/** Lists the `from` of each shard. Those that no mark covers get `otherwise`. */
+function runsText(marks: readonly Mark[], otherwise: number): string {
+  const run = (count: number, value: number): string => `.${count.toString(36)}-${value.toString(36)}`;
+  if (marks[0] !== undefined && marks[0].scope === undefined) return run(SHARD_COUNT, marks[0].from);
+  const values = new Array<number>(SHARD_COUNT).fill(otherwise);
+  for (const { scope, from } of marks)
+    for (const shard of shardsIn(scope?.shards ?? 0n)) values[shard] = from;
   let text = "";
   let count = 0;
-  for (const [shard, revision] of revisions.entries()) {
+  for (const [shard, value] of values.entries()) {
     count++;
-    if (revisions[shard + 1] === revision) continue;
-    text += `.${count.toString(36)}-${revision.toString(36)}`;
+    if (values[shard + 1] === value) continue;
+    text += run(count, value);
     count = 0;
   }
   return text;
 }
 
-function* runsOf(text: string): Iterable<{ readonly shards: ShardSet; readonly from: number }> {
+function runsOf(text: string): readonly { readonly shards: ShardSet; readonly value: number }[] {
   let first = 0;
-  for (const run of text.slice(1).split(".")) {
-    const [count = 0, from = 0] = run.split("-").map((number) => Number.parseInt(number, 36));
-    if (count === 0 || from === 0 || first + count > SHARD_COUNT) throw foreignCursor();
-    yield { shards: shardBit(first + count) - shardBit(first), from };
-    first += count;
-  }
+  const runs = text
+    .slice(1)
+    .split(".")
+    .map((run) => {
+      const [count = 0, value = 0] = run.split("-").map((number) => Number.parseInt(number, 36));
+      if (!(count > 0) || first + count > SHARD_COUNT) throw foreignCursor();
+      first += count;
+      return { shards: shardBit(first) - shardBit(first - count), value };
+    });
   if (first !== SHARD_COUNT) throw foreignCursor();
+  return runs;
 }
 
 function foreignCursor(): KvdError {

@@ -7,7 +7,7 @@ import type { Caller } from "../calls/caller.ts";
 import { REPLICA, type Target } from "../calls/target.ts";
 import type { RequestOptions, WatchOptions } from "../options.ts";
 import type { KeyChange, WatchEvent } from "../replies.ts";
-import type { WatchPosition } from "./watch-position.ts";
+import type { Cursor } from "./watch-position.ts";
 
 /** How long a node waits for a change before it reports progress. */
 export const WAIT_MS = 5_000;
@@ -18,12 +18,10 @@ export type WatchPage = Extract<ReplyBody, { kind: "events" }>;
 export type WatchSource = Pick<Caller, "ask" | "timers" | "map">;
 
 export interface WatchPlan extends KeyInterval {
-  /** The first revision to report; 0 means the next one. */
-  readonly from: number;
-  /** With `from` 0, the watch starts after this wall-clock time. */
+  /** Where the watch starts. Revision 0 means the next one. */
+  readonly cursor: Cursor;
+  /** With revision 0, the watch starts after this wall-clock time. */
   readonly atMs?: number;
-  /** Replaces `from` when the watch resumes from a cursor. */
-  readonly position?: WatchPosition;
   readonly previous: boolean;
   readonly progress: boolean;
   /** How the current revision is read for a watch that starts now. */
@@ -34,7 +32,7 @@ export interface WatchPlan extends KeyInterval {
   readonly retriesStart?: (error: unknown) => error is KvdError;
   readonly onOutage?: WatchOptions["onOutage"];
   /** Whether the start comes from an earlier watch. It is then an error if the cluster has not reached it. */
-  isResumed?: boolean;
+  readonly isResumed?: boolean;
   /** Called for each page. Whether a restored cluster has replaced the one that sent the first. */
   readonly wasRestored?: () => boolean;
 }

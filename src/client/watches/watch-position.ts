@@ -1,4 +1,5 @@
 import { compareBytes, equalBytes, toHex } from "../../core/base/bytes.ts";
+import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { keyText } from "../../core/kv/key-text.ts";
 import { locate } from "../../core/kv/shards/location.ts";
 import type { ShardMap } from "../../core/kv/shards/map.ts";
@@ -22,6 +23,36 @@ export interface Mark extends Section {
 /** Keys that one request can watch together. Some of them may already have been reported beyond `from`. */
 export interface Lane extends Share {
   readonly from: number;
+}
+
+/** A place among the changes that one request can watch: at revision `from`, after `skip` of its changes. */
+export interface Offset {
+  readonly from: number;
+  readonly skip: number;
+}
+
+/**
+ * A revision that was reported in part. `skip` counts its changes to exactly these keys, which one group held at that revision.
+ * A watch finishes it before it reports anything else, so it has at most one.
+ */
+export interface Unfinished extends Section, Offset {}
+
+/** All that a watch needs to continue without a gap or a repeat. */
+export interface Cursor {
+  readonly marks: WatchPosition;
+  readonly unfinished?: Unfinished | undefined;
+  /** Whether the revision is the caller's `from`. The cluster must have reached any other. */
+  readonly isChosen?: boolean;
+}
+
+/** The cursor of keys that have one sequence of revisions. */
+export function cursorAt({ start, end }: KeyInterval, { from, skip }: Offset): Cursor {
+  return { marks: [{ start, end, from }], unfinished: skip === 0 ? undefined : { start, end, from, skip } };
+}
+
+/** Whether `cursorAt` could have made this cursor. */
+export function hasOneRevision({ marks }: Cursor): boolean {
+  return marks.length === 1 && marks[0]?.scope === undefined;
 }
 
 /** Splits a position along the boundaries of the map, and finds the group that has the next changes of each part. */

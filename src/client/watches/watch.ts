@@ -1,13 +1,13 @@
-import { toHex } from "../../core/base/bytes.ts";
 import { type Failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { throughOutages } from "../../core/calls/outages.ts";
-import { keyText, textBytes } from "../../core/kv/key-text.ts";
-import type { KeyChange, WatchEvent } from "../replies.ts";
+import type { WatchEvent } from "../replies.ts";
 import { type Listing, listLanes } from "./listing.ts";
 import { SpreadWatch } from "./spread-watch.ts";
+import { formatCursor } from "./watch-cursor.ts";
 import type { WatchPlan, WatchSource } from "./watch-poll.ts";
 import { eventsOf, markMidDelete, pollPage, WAIT_MS } from "./watch-poll.ts";
+import { type Cursor, cursorAt, hasOneRevision, type Offset } from "./watch-position.ts";
 
 /** Undefined once the watch has ended. */
 type Page = readonly WatchEvent[] | undefined;
@@ -35,32 +35,35 @@ export class Watch implements AsyncIterable<WatchEvent> {
   readonly #onEnd: () => void;
   #phase: Phase = { kind: "open" };
   #first: Promise<readonly WatchEvent[]>;
-  #from: number;
-  #skip = 0;
+  /** In the root group: where the next page begins, and where the next event does. */
+  #fetched: Offset;
+  #reported: Offset;
   /** Used once the root group reports that it does not own all the keys. */
   #spread: SpreadWatch | undefined;
-  /** Changes already reported for incomplete revisions. They are redelivered if the keys are split meanwhile. */
-  readonly #partial = new Map<string, number>();
 
   /** `onEnd` is called exactly once when the watch ends. */
   constructor(plan: WatchPlan, source: WatchSource, onEnd: () => void) {
     this.#plan = plan;
     this.#source = source;
     this.#onEnd = onEnd;
-    this.#from = plan.from;
-    this.#first = plan.position === undefined ? this.#ask(0) : this.#beginSpread().first();
-    this.started = this.#first.then(([event]) => this.#startOf(event));
+    const { marks, unfinished } = plan.cursor;
+    const from = marks.reduce((lowest, mark) => Math.min(lowest, mark.from), Number.POSITIVE_INFINITY);
+    this.#fetched = { from, skip: unfinished?.skip ?? 0 };
+    this.#reported = this.#fetched;
+    this.#first = hasOneRevision(plan.cursor) ? this.#ask(0) : this.#beginSpread(plan.cursor);
+    // A watch that starts now begins with a progress event.
+    this.started = this.#first.then(([event]) => from || (event?.revision ?? 0) + 1);
     // The iteration reports the same error.
     this.started.catch(() => undefined);
   }
 
   /**
-   * Where to resume after the last complete revision that was reported: pass it as the option `cursor`. Undefined
-   * unless the watch spans several tags of a sharded prefix; such a watch cannot be resumed from a revision. Read it
-   * after `started`.
+   * The position after the last event. Pass it as the option `cursor` to continue without a gap or a repeat, even within a
+   * revision. It is defined once `started` has resolved.
    */
   get cursor(): string | undefined {
-    return this.#spread?.cursor;
+    const cursor = Watch.cursorOf(this);
+    return cursor.marks.some(({ from }) => from === 0) ? undefined : formatCursor(cursor);
   }
 
   /** The first revision of this key that the watch will report. Call it after `started`, and before the iteration. */
@@ -68,23 +71,17 @@ export class Watch implements AsyncIterable<WatchEvent> {
     return this.#spread?.nextRevisionOf(key) ?? this.started;
   }
 
-  /** Internal: whether some revision has been reported only in part. */
+  /** Internal: `cursor` without the cost of formatting it. */
+  static cursorOf(watch: Watch): Cursor {
+    const now = watch.#spread?.cursor ?? cursorAt(watch.#plan, watch.#reported);
+    const start = watch.#plan.cursor;
+    const isChosen = start.isChosen && hasOneRevision(now) && now.marks[0]?.from === start.marks[0]?.from;
+    return isChosen ? { ...now, isChosen } : now;
+  }
+
+  /** Internal: whether a revision has been reported only in part. */
   static isMidRevision(watch: Watch): boolean {
-    return watch.#partial.size > 0;
-  }
-
-  /** Internal: whether the cursor of a sharded watch is past this change. */
-  static hasPassed(watch: Watch, { key, revision }: KeyChange): boolean {
-    return (watch.#spread?.nextRevisionOf(key) ?? 0) > revision;
-  }
-
-  /** Internal: names the keys and the group of the last event's page, if there is a cursor. Equal names have the same changes. */
-  static laneName(watch: Watch): string | undefined {
-    const lane = watch.#spread?.lane;
-    return (
-      lane &&
-      [lane.group, lane.scope?.shards.toString(16), toHex(lane.start), lane.end && toHex(lane.end)].join()
-    );
+    return watch.#spread?.isMidRevision ?? watch.#reported.skip > 0;
   }
 
   /** Internal: whether a group has yet to answer the first request of a sharded watch. */
@@ -97,11 +94,6 @@ export class Watch implements AsyncIterable<WatchEvent> {
     const { start, end } = watch.#plan;
     const lanes = watch.#spread?.marks ?? [{ start, end, from: revision + 1, group: ROOT_GROUP }];
     return listLanes(watch.#source, lanes, { ...watch.#plan, keysOnly, signal: watch.#stop.signal });
-  }
-
-  /** Internal: declares that a new watch continues an earlier one, as a watch with a cursor does. */
-  static markResumed(watch: Watch): void {
-    watch.#plan.isResumed = true;
   }
 
   /** Stops polling and ends the iteration. Idempotent. */
@@ -127,9 +119,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
       ) {
         for (const event of page) {
           if (this.#hasEnded()) return;
-          this.#spread?.pass(event);
-          if (event.kind === "progress") this.#endRevision(event.revision);
-          if (event.kind === "progress" ? this.#plan.progress : this.#isNew(event)) yield event;
+          this.#pass(event);
+          if (event.kind !== "progress" || (this.#plan.progress && !Watch.isMidRevision(this))) yield event;
         }
       }
     } finally {
@@ -166,43 +157,33 @@ export class Watch implements AsyncIterable<WatchEvent> {
 
   async #ask(waitMs: number): Promise<readonly WatchEvent[]> {
     const { start, end } = this.#plan;
-    const poll = { start, end, from: this.#from, skip: this.#skip, waitMs };
+    const poll = { start, end, ...this.#fetched, waitMs };
     try {
       const reply = await pollPage(this.#source, this.#plan, poll, { signal: this.#stop.signal });
-      this.#from = reply.next;
-      this.#skip = reply.skip;
+      this.#fetched = { from: reply.next, skip: reply.skip };
+      if (poll.from === 0) this.#reported = this.#fetched;
       const events = eventsOf(reply.events, reply.next);
       if (reply.midDelete) markMidDelete(events);
       return events;
     } catch (error) {
       if (!hasCode(error, "moved")) throw error;
-      return this.#beginSpread().first();
+      return this.#beginSpread(cursorAt(this.#plan, this.#fetched));
     }
   }
 
-  #beginSpread(): SpreadWatch {
-    this.#spread = new SpreadWatch(this.#plan, this.#source, { from: this.#from, signal: this.#stop.signal });
-    return this.#spread;
+  #beginSpread(cursor: Cursor): Promise<readonly WatchEvent[]> {
+    this.#spread = new SpreadWatch({ ...this.#plan, cursor }, this.#source, this.#stop.signal);
+    return this.#spread.first();
   }
 
-  #isNew({ key, revision, endsRevision }: Exclude<WatchEvent, { kind: "progress" }>): boolean {
-    if (endsRevision && this.#partial.size === 0) return true;
-    const text = keyText(key);
-    const isNew = this.#partial.get(text) !== revision;
-    if (!endsRevision) this.#partial.set(text, revision);
-    else this.#endRevision(revision);
-    return isNew;
-  }
-
-  #endRevision(revision: number): void {
-    for (const [key, at] of this.#partial)
-      if ((this.#spread?.nextRevisionOf(textBytes(key)) ?? revision + 1) > at) this.#partial.delete(key);
-  }
-
-  /** The requested revision, or else the one after the store's revision at the start. */
-  #startOf(first: WatchEvent | undefined): number {
-    if (this.#plan.from > 0) return this.#plan.from;
-    return first === undefined ? this.#from : first.revision + 1;
+  /** Moves the cursor past an event. */
+  #pass(event: WatchEvent): void {
+    if (this.#spread !== undefined) return this.#spread.pass(event);
+    const { revision } = event;
+    const { from, skip } = this.#reported;
+    if (event.kind !== "progress" && !event.endsRevision)
+      this.#reported = { from: revision, skip: revision === from ? skip + 1 : 1 };
+    else if (revision >= from) this.#reported = { from: revision + 1, skip: 0 };
   }
 
   /** Throws if the watch has failed. */

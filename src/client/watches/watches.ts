@@ -12,6 +12,7 @@ import type { WatchOptions } from "../options.ts";
 import { CurrentWatch } from "./current-watch.ts";
 import { Watch } from "./watch.ts";
 import { parseCursor } from "./watch-cursor.ts";
+import { cursorAt } from "./watch-position.ts";
 
 /** Tracks a client's watches. */
 export class Watches {
@@ -31,18 +32,24 @@ export class Watches {
     const { signal, from, cursor } = options;
     if (from !== undefined && cursor !== undefined) throw misuse("from and cursor are mutually exclusive");
     const interval = watchedInterval(options);
+    const start =
+      cursor === undefined
+        ? {
+            ...cursorAt(interval, { from: from === undefined ? 0 : positiveRevision(from), skip: 0 }),
+            isChosen: true,
+          }
+        : parseCursor(String(cursor).trim(), interval);
     let restores: number | undefined;
     const plan = {
       ...interval,
       ...atOf(options, "from", "cursor"),
-      from: from === undefined ? 0 : positiveRevision(from),
-      ...(cursor === undefined ? {} : { position: parseCursor(String(cursor).trim(), interval) }),
+      cursor: start,
       previous: options.previous ?? false,
       progress: options.progress ?? false,
       timeoutMs: options.timeoutMs ?? this.#caller.timeoutMs,
       consistency,
       onOutage: options.onOutage,
-      isResumed: cursor !== undefined,
+      isResumed: start.isChosen !== true,
       wasRestored: (): boolean => {
         restores ??= this.#caller.restores;
         return restores !== this.#caller.restores;

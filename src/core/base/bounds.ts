@@ -102,8 +102,6 @@ export const BOUNDS = {
   portPageBytes: new Bound(MIB),
   /** A long poll ends with the revision that reaches this many changes. */
   pollChanges: new Bound(1_000),
-  /** A resumed event stream of several groups repeats at most this many changes of a revision. */
-  repeatedChanges: new Bound(100),
   /** A batch of an etcd watch ends with the revision that reaches this size. Many clients limit messages to 4 MiB. */
   etcdBatchBytes: new Bound(MIB),
   /** Catch-up stops adding batches here. etcd stops after 1,000 revisions, regardless of size. */

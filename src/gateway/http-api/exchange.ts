@@ -7,6 +7,7 @@ import { toHex } from "../../core/base/bytes.ts";
 import type { Clock, Crypto, Timers } from "../../core/base/seams.ts";
 import type { KeyAccess } from "../../core/kv/access/key-access.ts";
 import { keyRefusal } from "../../core/kv/access/rights.ts";
+import { resetOnClose } from "../../system/io/kernel/reset-on-close.ts";
 import { type Principal, STRANGER } from "./access/access.ts";
 import { Body } from "./http/body.ts";
 import { readOptionsOf, refuseWeakChange, TIMEOUT_MS_MAX } from "./http/common-parameters.ts";
@@ -185,6 +186,7 @@ function contextOf(input: Input, request: Request, scope: RequestScope): Context
   const timing: RequestOptions = { ...common, signal: gone.signal };
   const ending = new AbortController();
   const end = (): void => ending.abort();
+  if (scope.stopping.aborted) end();
   scope.stopping.addEventListener("abort", end, { signal: gone.signal });
   principal.whenRevoked(end, gone.signal);
   return {
@@ -217,7 +219,7 @@ export function send(
     case "none":
       return reply.send();
     case "json":
-      return reply.type("application/json; charset=utf-8").send(jsonPayload(body.value, pause));
+      return sendJson(reply.type("application/json; charset=utf-8"), body.value, pause);
     case "bytes":
       return reply
         .type(body.type)
@@ -227,16 +229,14 @@ export function send(
     case "stream":
       // Disable nginx response buffering, which would delay events.
       reply.header("X-Accel-Buffering", "no");
-      return reply
-        .type(`${body.type}; charset=utf-8`)
-        .send(Readable.from(body.chunks, { objectMode: false }));
+      return sendChunks(reply.type(`${body.type}; charset=utf-8`), body.chunks);
   }
 }
 
-function jsonPayload(value: object, pause: Body["pause"]): string | Readable {
+function sendJson(reply: FastifyReply, value: object, pause: Body["pause"]): FastifyReply {
   const pieces = jsonPieces(value);
   const first = pieces.next().value ?? "";
-  if (first.endsWith("\n")) return first;
+  if (first.endsWith("\n")) return reply.send(first);
   async function* all(): AsyncIterable<string> {
     yield first;
     for (const piece of pieces) {
@@ -244,7 +244,21 @@ function jsonPayload(value: object, pause: Body["pause"]): string | Readable {
       yield piece;
     }
   }
-  return Readable.from(all(), { objectMode: false });
+  return sendChunks(reply, all());
+}
+
+/**
+ * HTTP/1.0, which nginx speaks by default, has no chunked encoding: a closed connection is the normal end of the body. So until
+ * the body is complete, closing resets the connection, even if this process is killed.
+ */
+function sendChunks(reply: FastifyReply, chunks: AsyncIterable<string | Uint8Array>): FastifyReply {
+  const { httpVersion, socket } = reply.request.raw;
+  if (httpVersion === "1.0") {
+    resetOnClose(socket, true);
+    // Node's own listener closes the connection.
+    reply.raw.prependOnceListener("finish", () => resetOnClose(socket, false));
+  }
+  return reply.send(Readable.from(chunks, { objectMode: false }));
 }
 
 /** Cluster metadata headers, added to every response once they are known. */

@@ -32,8 +32,9 @@ import {
 import { TlsIdentities } from "./access/tls-identities.ts";
 import { docsRoutes } from "./docs-routes.ts";
 import { clusterHeaders, exchange, problemFor, send, senderOf } from "./exchange.ts";
+import { resetInsteadOf } from "./http/event-stream.ts";
 import type { ReadAsset } from "./http/file-route.ts";
-import { HttpError, notFound } from "./http/http-error.ts";
+import { HttpError, interrupted, notFound } from "./http/http-error.ts";
 import { protectedUrl } from "./http/item-path.ts";
 import { PROBLEM_TYPE } from "./http/problem.ts";
 import type { Route } from "./http/route.ts";
@@ -99,6 +100,8 @@ export class HttpServer {
     this.#app = fastify({
       serverFactory: (onRequest) => boundedServer(onRequest, options, services),
       exposeHeadRoutes: false,
+      // Fastify's own refusal would bypass `#refuse`.
+      return503OnClosing: false,
       rewriteUrl: ({ url }) => protectedUrl(url ?? "/"),
       routerOptions: { maxParamLength: PATH_CHARACTERS_MAX },
       genReqId: () => toHex(services.random.bytes(8)),
@@ -130,6 +133,7 @@ export class HttpServer {
       refuseHead(request.raw);
       refuseForeignHost(request.headers, options.openHost);
       refuseForeignOrigin(request.raw);
+      if (this.#stopping.signal.aborted) throw interrupted();
       if (request.is404) throw unknownRoute(routes, request);
     });
     this.#app.addHook(
@@ -229,9 +233,13 @@ export class HttpServer {
   #refuse(error: unknown, request: FastifyRequest, reply: FastifyReply): FastifyReply {
     const problem = problemFor(bodyLimitError(error, request) ?? error, request);
     if (problem.status === 500) this.#services.onFault(error);
+    const { client } = this.#services;
+    reply.header("Kvd-Request-Id", request.id);
+    const reset = request.method === "GET" ? resetInsteadOf(error, problem, request.headers) : undefined;
+    if (reset !== undefined) return send(reply, reset, client, () => this.#gate.pause(request));
     return reply
       .code(problem.status)
-      .headers({ ...clusterHeaders(this.#services.client), ...problem.headers, "Kvd-Request-Id": request.id })
+      .headers({ ...clusterHeaders(client), ...problem.headers })
       .type(PROBLEM_TYPE)
       .send(`${JSON.stringify(problem.body)}\n`);
   }

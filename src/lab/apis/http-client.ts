@@ -31,8 +31,6 @@ type Response<Body> = HttpChunk & { readonly body: Body };
 interface Position {
   start: { readonly from?: number; readonly cursor?: string };
   lastEventId: string | undefined;
-  /** The changes that a stream may repeat once its keys are sharded: those of a revision that it may not have finished. */
-  readonly seen: Set<string>;
 }
 
 /** A client of the HTTP API, as docs/guides/http.md describes it. */
@@ -117,7 +115,6 @@ export class HttpClient implements Api {
     const position: Position = {
       start: from === undefined ? {} : { from },
       lastEventId: undefined,
-      seen: new Set(),
     };
     const isPolling = random.isLucky(0.5);
     for (;;) {
@@ -166,6 +163,7 @@ export class HttpClient implements Api {
       { ...request, route },
       { timeoutMs: STREAM_TIMEOUT_MS },
     )) {
+      if (isHeartbeat(chunk)) continue;
       const { data } = serverEventOf(chunk);
       if (data.held) yield data.fencing_token;
     }
@@ -230,17 +228,15 @@ export class HttpClient implements Api {
   /** Like `EventSource`, it repeats its first request with the ID of the last event. */
   async *#stream(prefix: string, position: Position): AsyncGenerator<WatchEvent> {
     const { random, trace } = this.#caller;
-    const { start, lastEventId, seen } = position;
+    const { start, lastEventId } = position;
     const headers = { accept: "text/event-stream", ...(lastEventId && { "last-event-id": lastEventId }) };
     const request = { route: "GET /v1/watch", query: { ...watched(prefix), ...start }, headers } as const;
-    if (lastEventId?.includes(".")) trace.count("situation:stream-resumed-inside-revision");
+    if (lastEventId !== undefined && isInsideRevision(lastEventId))
+      trace.count("situation:stream-resumed-inside-revision");
     for await (const chunk of chunksOf(this.#caller, request, { timeoutMs: STREAM_TIMEOUT_MS })) {
+      if (isHeartbeat(chunk)) continue;
       const { kind, id, data } = serverEventOf(chunk);
-      const change = `${data.revision} ${data.key}`;
-      const isSharded = id.startsWith("c");
-      if (kind === "progress") yield { kind, revision: data.revision };
-      else if (!(isSharded && seen.has(change))) yield eventOf(data, !id.includes("."));
-      if (isSharded || id.includes(".")) seen.add(change);
+      yield kind === "progress" ? { kind, revision: data.revision } : eventOf(data, !isInsideRevision(id));
       position.lastEventId = id;
       if (random.isLucky(CUT_CHANCE)) return;
     }
@@ -278,6 +274,14 @@ function checked(response: HttpChunk): HttpChunk {
     return response;
   if (MISUSE_STATUSES.includes(response.status)) onMisuse(response.text);
   throw errorOf(JSON.parse(response.text));
+}
+
+function isInsideRevision(eventId: string): boolean {
+  return /^\d+\.|~\w+\./.test(eventId);
+}
+
+function isHeartbeat({ text }: HttpChunk): boolean {
+  return text.startsWith(":");
 }
 
 /** Throws the error of a `reset` event. */

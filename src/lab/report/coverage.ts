@@ -108,7 +108,6 @@ const OF_SHARDS = [
   "limit:copyPageKeys",
   "limit:copyPageBytes",
   "limit:copyPageWork",
-  "limit:repeatedChanges",
 ];
 
 /** The other operations and the crash points are covered by unsharded runs. */

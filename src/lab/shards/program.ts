@@ -263,13 +263,7 @@ export class ShardProgram implements ClientProgram {
         cluster.trace.count(`watch:${event.kind}`);
         if (!random.isLucky(CHANCE.watchPause)) continue;
         await this.host.sleep(random.below(PAUSE_MS_MAX));
-        if (
-          event.kind !== "progress" &&
-          event.endsRevision &&
-          watch.cursor !== undefined &&
-          random.isLucky(0.5)
-        )
-          break;
+        if (random.isLucky(0.5)) break;
       }
     } finally {
       client.close();

@@ -2,6 +2,8 @@
 // No oracle follows the new cluster's log, so it is judged only by what a client that has kept running sees.
 
 import { Client } from "../../client/client.ts";
+import { offsetOf } from "../../client/watches/watch-cursor.ts";
+import { present } from "../../core/base/assert.ts";
 import { hasCode } from "../../core/base/errors.ts";
 import type { KeyRecord } from "../../core/kv/key-record.ts";
 import { keyText } from "../../core/kv/key-text.ts";
@@ -92,7 +94,8 @@ export class Restore {
     const prefix = random.pick(["", ...PREFIXES]);
     const watch = client.watch({ prefix });
     const from = await this.#ended("a watch starts", watch.started);
-    const position = watch.cursor === undefined ? { from } : { cursor: watch.cursor };
+    const cursor = present(watch.cursor, "a started watch has a cursor");
+    const position = offsetOf(cursor) === undefined ? { cursor } : { from };
     const ends = [firstChangeOf(watch)];
     await this.#replaceCluster(joined);
     await this.#checkKeys(joined);

@@ -39,7 +39,6 @@ const SMALL: Readonly<Record<keyof Bounds, readonly number[]>> = {
   restoreBatchesInFlight: [1, 2],
   portPageBytes: [1, 300],
   pollChanges: [1, 3],
-  repeatedChanges: [0, 1],
   etcdBatchBytes: [1, 500],
   etcdCatchUpChanges: [1, 5],
   etcdFragmentBytes: [1, 500],

@@ -4,7 +4,6 @@ import * as consistent from "../../../src/client/past/consistent-pages.ts";
 import type { WatchEvent } from "../../../src/client/replies.ts";
 import { Watch } from "../../../src/client/watches/watch.ts";
 import * as polls from "../../../src/client/watches/watch-poll.ts";
-import * as eventIds from "../../../src/gateway/http-api/v1/event-ids.ts";
 import { override } from "../../framework/override.ts";
 import { type Mutant, SWARM } from "./mutant.ts";
 
@@ -18,6 +17,17 @@ function pageEnds(): WeakSet<WatchEvent> {
     return events;
   });
   return ends;
+}
+
+/** Calls `note` before a watch's reader gets an event. */
+function onEachEvent(note: (watch: Watch, event: WatchEvent) => unknown): void {
+  const iterate = Watch.prototype[Symbol.asyncIterator];
+  Watch.prototype[Symbol.asyncIterator] = async function* () {
+    for await (const event of iterate.call(this)) {
+      note(this, event);
+      yield event;
+    }
+  };
 }
 
 /** Faults in what the HTTP routes add to the library. All but the first need a page to end early. */
@@ -43,19 +53,13 @@ export const HTTP_MUTANTS: readonly Mutant[] = [
     detectors: [SWARM],
     apply() {
       const ends = pageEnds();
-      override(
-        eventIds,
-        "eventsWithIds",
-        (eventsWithIds) =>
-          async function* (watch, start) {
-            let split = 0;
-            for await (const { event, id } of eventsWithIds(watch, start)) {
-              const surplus = split > 0 && split < event.revision ? 1 : 0;
-              if (ends.has(event)) split = event.revision;
-              yield { event, id: () => id().replace(/(?<=\.)\d+$/, (count) => `${Number(count) + surplus}`) };
-            }
-          },
-      );
+      const splits = new WeakMap<Watch, number>();
+      onEachEvent((watch, event) => ends.has(event) && splits.set(watch, event.revision));
+      override(Watch, "cursorOf", (cursorOf) => (watch) => {
+        const { unfinished, ...cursor } = cursorOf(watch);
+        const surplus = Number((splits.get(watch) ?? Number.POSITIVE_INFINITY) < (unfinished?.from ?? 0));
+        return { ...cursor, unfinished: unfinished && { ...unfinished, skip: unfinished.skip + surplus } };
+      });
     },
   },
   {
@@ -65,26 +69,17 @@ export const HTTP_MUTANTS: readonly Mutant[] = [
     detectors: [SWARM],
     apply() {
       const ends = pageEnds();
-      const betweenPages = new WeakSet<Watch>();
+      const betweenPages = new WeakMap<Watch, boolean>();
+      onEachEvent((watch, event) => betweenPages.set(watch, ends.has(event)));
       override(
         Watch,
         "isMidRevision",
-        (isMidRevision) => (watch) => !betweenPages.has(watch) && isMidRevision(watch),
+        (isMidRevision) => (watch) => !betweenPages.get(watch) && isMidRevision(watch),
       );
-      override(
-        eventIds,
-        "eventsWithIds",
-        (eventsWithIds) =>
-          async function* (watch, start) {
-            for await (const { event, id } of eventsWithIds(watch, start)) {
-              yield { event, id };
-              if (!ends.has(event)) continue;
-              betweenPages.add(watch);
-              yield { event: { kind: "progress", revision: event.revision - 1 }, id };
-              betweenPages.delete(watch);
-            }
-          },
-      );
+      override(Watch, "cursorOf", (cursorOf) => (watch) => {
+        const cursor = cursorOf(watch);
+        return betweenPages.get(watch) ? { marks: cursor.marks } : cursor;
+      });
     },
   },
   {

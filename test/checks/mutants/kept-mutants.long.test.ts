@@ -6,7 +6,7 @@ const KEPT = [
   { mutant: "forwarded-write-matched-by-id", seed: 4, rule: /^I20 / },
   { mutant: "read-vote-ignores-shared-votes", seed: 16, rule: /linearizable/ },
   { mutant: "abandoned-request-frees-lock", seed: 27, rule: /^a lock lasts/ },
-  { mutant: "event-ids-count-on", seed: 5, rule: /^I22 a watch delivers/ },
+  { mutant: "event-ids-count-on", seed: 14, rule: /^I22 a watch delivers/ },
   { mutant: "long-poll-ends-inside-revision", seed: 5, rule: /^I22 a watch delivers/ },
   { mutant: "list-joins-current-pages", seed: 5, rule: /^I22 / },
   { mutant: "watches-evict-bookmarks", seed: 23, rule: /^I42 every poll/ },

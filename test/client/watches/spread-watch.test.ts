@@ -29,7 +29,7 @@ function resume(past: ShardMap["past"], more: { oldest?: number } = {}): Promise
   const watch = new SpreadWatch(
     {
       ...mark,
-      position: [mark],
+      cursor: { marks: [mark] },
       previous: false,
       progress: false,
       consistency: LINEARIZABLE,
@@ -41,7 +41,7 @@ function resume(past: ShardMap["past"], more: { oldest?: number } = {}): Promise
       ask: () =>
         Promise.reject(new KvdError({ ...failure("moved", "not_applied", "the keys have moved"), ...more })),
     },
-    { from: 0, signal: new AbortController().signal },
+    new AbortController().signal,
   );
   return ended(watch.first());
 }
@@ -98,8 +98,7 @@ t.test(
     const watch = new SpreadWatch(
       {
         ...keys,
-        from: 0,
-        position,
+        cursor: { marks: position },
         previous: false,
         progress: false,
         consistency: LINEARIZABLE,
@@ -110,7 +109,7 @@ t.test(
         timers: cluster.seams(cluster.newHost("watcher")).timers,
         ask: async () => ({ body: pages.shift() }) as never,
       },
-      { from: 0, signal: new AbortController().signal },
+      new AbortController().signal,
     );
     t.match(await watch.next(), [{ kind: "progress", revision: 4 }]);
     t.match(await ended(watch.next()), [{ key: behind, revision: 5, endsRevision: true }]);
@@ -129,8 +128,7 @@ t.test("changes in other keys do not hide that a watch has lost some shards", as
     {
       start: text("t"),
       end: text("u0"),
-      from: 0,
-      position,
+      cursor: { marks: position },
       previous: false,
       progress: false,
       consistency: LINEARIZABLE,
@@ -146,7 +144,7 @@ t.test("changes in other keys do not hide that a watch has lost some shards", as
         return { body: { events: [], next: Number(from) + 1, skip: 0 } } as never;
       },
     },
-    { from: 0, signal: new AbortController().signal },
+    new AbortController().signal,
   );
   async function read(): Promise<void> {
     for (let page = 0; page < 300; page++) await watch.next();
@@ -169,8 +167,7 @@ t.test(
       {
         start: busy,
         end: text("v"),
-        from: 0,
-        position,
+        cursor: { marks: position },
         previous: false,
         progress: false,
         consistency: LINEARIZABLE,
@@ -189,7 +186,7 @@ t.test(
           return { body: { events, next: from + skip, skip: 1 - skip } } as never;
         },
       },
-      { from: 0, signal: new AbortController().signal },
+      new AbortController().signal,
     );
     const pages: string[] = [];
     for (let page = 0; page < 3; page++)

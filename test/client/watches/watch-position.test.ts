@@ -70,7 +70,7 @@ t.test("a lane advances only its own keys, and a cursor keeps every key's revisi
       }));
       for (const { shards, next } of steps)
         position = advanced(position, { ...UNDER, scope: { prefix, shards } }, next);
-      const parsed = parseCursor(formatCursor(position), EVERYTHING);
+      const parsed = parseCursor(formatCursor({ marks: position }), EVERYTHING).marks;
       for (const key of keys) {
         const expected = Math.max(
           2,
@@ -85,10 +85,22 @@ t.test("a lane advances only its own keys, and a cursor keeps every key's revisi
 
 t.test("a damaged cursor, or one of other keys, is refused", async (t) => {
   const cursor = "c752f.752f.e8-5.e8-7";
-  t.equal(formatCursor(parseCursor(cursor, UNDER)), cursor);
+  for (const good of [cursor, `${cursor}~0.e8-0.e8-2s`, "c752f..sg-5~0.sg-3", "c752f..sg-5~from"])
+    t.equal(formatCursor(parseCursor(good, UNDER)), good);
+  t.equal(
+    formatCursor(parseCursor(`${cursor}~1x9kq2.300`, UNDER)),
+    cursor,
+    "an event ID of 0.12.0 loses nothing",
+  );
   for (const bad of [
     "",
-    "42",
+    "0.1",
+    "42.",
+    "99999999999999999",
+    `${cursor}~`,
+    `${cursor}~1.sg-1`,
+    `${cursor}~0.sg-0`,
+    `${cursor}~0.e8-1`,
     "c",
     cursor.slice(0, -5),
     `${cursor}.1-1`,

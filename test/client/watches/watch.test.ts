@@ -19,7 +19,7 @@ interface AskedPoll {
 }
 
 /** A watch whose questions are answered by hand, and whose pauses end at once. */
-function begin(plan: Partial<WatchPlan> = {}) {
+function begin({ from = 0, ...plan }: Partial<WatchPlan> & { from?: number } = {}) {
   const asked: AskedPoll[] = [];
   let ended = 0;
   let pauses = 0;
@@ -49,7 +49,7 @@ function begin(plan: Partial<WatchPlan> = {}) {
     {
       start: text("a"),
       end: text("b"),
-      from: 0,
+      cursor: { marks: [{ start: text("a"), end: text("b"), from }] },
       previous: false,
       progress: false,
       timeoutMs: 700,

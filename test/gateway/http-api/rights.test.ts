@@ -276,10 +276,10 @@ t.test("an open watch ends when its principal is revoked", async (t) => {
     stored.delete("reader");
     sweep();
   }, 5);
-  const headers = { accept: "application/x-ndjson" };
+  const headers = { accept: "text/event-stream" };
   const told = await askAs(token, () => ["GET /v1/watch?prefix=app/", { headers }], "");
   clearInterval(revoke);
-  t.equal(told.status, 200, "its stream has come to an end");
+  t.match(told, { status: 200, text: /event: reset\n.*the credential has changed/ });
   t.equal((await askAs(token, () => ["GET /v1/watch?prefix=app/"], "")).status, 401);
 });
 

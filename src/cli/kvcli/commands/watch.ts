@@ -3,6 +3,7 @@ import type { WatchOptions } from "../../../client/options.ts";
 import type { WatchEvent } from "../../../client/replies.ts";
 import type { CurrentWatch } from "../../../client/watches/current-watch.ts";
 import type { Watch } from "../../../client/watches/watch.ts";
+import { offsetOf } from "../../../client/watches/watch-cursor.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Timer } from "../../../core/base/seams.ts";
@@ -38,7 +39,7 @@ export const watchCommand: Command = {
     at: { type: "string", describe: `begin with the changes after this time: ${TIME_FORMS}` },
     cursor: {
       type: "string",
-      describe: "resume from this cursor, which -o json prints for a sharded prefix",
+      describe: "resume after the change with this cursor, which -o json prints",
     },
     prev: { type: "boolean", describe: "also print the previous record" },
     now: { type: "boolean", describe: "print the current keys as puts first, then the changes" },
@@ -269,7 +270,7 @@ interface Report {
   readonly value: Uint8Array | undefined;
   /** The lowest revision that it covers; 0 for a listing. */
   readonly from: number;
-  /** The cursors after and before it, if the watch has any. */
+  /** The cursors after and before it, except for listed keys. */
   readonly cursor: string | undefined;
   readonly before: string | undefined;
 }
@@ -312,7 +313,8 @@ async function execute(run: Run, job: ChangeJob, { change, signal, from, before 
   const end = await runForChange(job, change, run.terminal);
   // Interruption by Ctrl-C does not count as a command failure.
   if (signal.aborted || (end.kind === "status" && end.status === 0)) return;
-  const resume = from === 0 ? "--now" : before === undefined ? `--from ${from}` : `--cursor ${before}`;
+  const needsCursor = before !== undefined && offsetOf(before)?.skip !== 0;
+  const resume = from === 0 ? "--now" : needsCursor ? `--cursor ${before}` : `--from ${from}`;
   const message = `the command ${endText(end)} at revision ${change.revision}; resume with ${resume}`;
   const details = { revision: change.revision };
   throw new ProgramError(message, { reason: "local", code: "command_failed", details });

@@ -1,4 +1,5 @@
 import type { ChangeAuthor, KeyChange, WatchEvent } from "../../../client/replies.ts";
+import { offsetOf } from "../../../client/watches/watch-cursor.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { textBytes } from "../../../core/kv/key-text.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
@@ -15,9 +16,9 @@ const VALUE_CHARACTERS_MIN = 20;
 export function eventResult(run: Run, event: WatchEvent, cursor?: string): Result {
   if (event.kind !== "progress") return changeResult(run, event, event.previous, cursor);
   const { kind: _, ...json } = event;
-  if (cursor !== undefined)
-    return { kind: "progress", json: { ...json, cursor }, text: `progress  cursor=${cursor}\n`, value: "" };
-  return { kind: "progress", json, text: `progress  rev=${event.revision}\n`, value: "" };
+  const isSharded = cursor !== undefined && offsetOf(cursor) === undefined;
+  const text = `progress  ${isSharded ? `cursor=${cursor}` : `rev=${event.revision}`}\n`;
+  return { kind: "progress", json: cursor === undefined ? json : { ...json, cursor }, text, value: "" };
 }
 
 /** Formats a key change as one line. In the `value` format a delete prints nothing. */

@@ -44,3 +44,10 @@ export function tooLarge(what: string, actual: number, limit: number): HttpError
   const message = `the ${what} has ${actual} bytes; the limit is ${limit} bytes`;
   return new HttpError(413, "too_large", message, { details: { limit, actual } });
 }
+
+/** For a request that `Context.ended` has cut short, or that arrives at a stopping node. */
+export function interrupted(): HttpError {
+  const message =
+    "the node is stopping, or the credential has changed; try again, if necessary on another node";
+  return new HttpError(503, "unavailable", message, { retryable: true, headers: { "Retry-After": "1" } });
+}

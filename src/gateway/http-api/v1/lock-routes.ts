@@ -158,7 +158,7 @@ function planGet({ remainder, headers }: Input): Plan {
   const name = lockNameOf(remainder);
   const touches = touchesOf("read", name);
   if (preferredType(headers.accept, JSON_MEDIA_TYPE, EVENTS_TYPE) === EVENTS_TYPE)
-    return { touches, act: (context) => observed(context, name, headers["last-event-id"] !== undefined) };
+    return { touches, act: (context) => observed(context, name) };
   return {
     touches,
     act: async ({ client, read }) => {

@@ -5,13 +5,13 @@ import { present } from "../../../core/base/assert.ts";
 import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import { headersOf, json } from "../http/answer.ts";
 import { CHANGE_PARAMETERS, PAST_PARAMETERS, pastOf, READ_PARAMETERS } from "../http/common-parameters.ts";
-import { badRequest, HttpError } from "../http/http-error.ts";
+import { badRequest, interrupted } from "../http/http-error.ts";
 import { JSON_MEDIA_TYPE, preferredType } from "../http/json-fields.ts";
 import { jsonLine } from "../http/json-pieces.ts";
 import { intervalField, intervalOptions, listedItem } from "../http/keys.ts";
+import { LINES_TYPE, lineStream, linesSchema } from "../http/line-stream.ts";
 import { base64Text } from "../http/octets.ts";
 import type { Parameter } from "../http/parameters.ts";
-import { problemOf } from "../http/problem.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import {
   COUNT,
@@ -25,7 +25,6 @@ import {
   TEXT,
 } from "../http/schemas.ts";
 
-const LINES_TYPE = "application/x-ndjson";
 const PAGE_KEYS = 1_000;
 const PAGE_KEYS_MAX = 10_000;
 const PAGE_BYTES_MAX = 4 * 1024 * 1024;
@@ -92,7 +91,7 @@ export const RANGE_ROUTES: readonly Route[] = [
                 object({ count: COUNT, revision: COUNT }),
               ],
             },
-            [LINES_TYPE]: { anyOf: [FULL_ITEM, HEAD_ITEM] },
+            [LINES_TYPE]: linesSchema(FULL_ITEM, HEAD_ITEM),
           },
         },
         410: jsonContent(
@@ -199,26 +198,15 @@ async function streamed(
   let page = await read();
   async function* lines(): AsyncIterable<string> {
     const signal = ended();
-    try {
-      for (let left = limit; ; ) {
-        yield linesOf(page.items.slice(0, left), options.keysOnly ?? false);
-        left -= page.items.length;
-        if (!page.more || page.items.length === 0 || left <= 0 || gone.aborted) return;
-        if (signal.aborted)
-          throw new HttpError(503, "unavailable", "the node is stopping; resume on another node");
-        page = await read();
-      }
-    } catch (error) {
-      // The last line reports the error, and then the connection is closed.
-      yield `${jsonLine({ error: problemOf(error, "", false).body })}\n`;
-      throw error;
+    for (let left = limit; ; ) {
+      yield linesOf(page.items.slice(0, left), options.keysOnly ?? false);
+      left -= page.items.length;
+      if (!page.more || page.items.length === 0 || left <= 0 || gone.aborted) return;
+      if (signal.aborted) throw interrupted();
+      page = await read();
     }
   }
-  return {
-    status: 200,
-    headers: headersOf(page),
-    body: { kind: "stream", type: LINES_TYPE, chunks: lines() },
-  };
+  return lineStream(lines(), headersOf(page));
 }
 
 function linesOf(items: RangePage["items"], keysOnly: boolean): string {

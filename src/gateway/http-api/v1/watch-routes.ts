@@ -1,22 +1,21 @@
 import type { WatchOptions } from "../../../client/options.ts";
 import { Watch } from "../../../client/watches/watch.ts";
-import type { Bounds } from "../../../core/base/bounds.ts";
+import { eventIdOf, formatCursor, offsetOf } from "../../../client/watches/watch-cursor.ts";
+import { present } from "../../../core/base/assert.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import type { Timer, Timers } from "../../../core/base/seams.ts";
 import { plainJson } from "../http/answer.ts";
 import { AT, atOf, TIMEOUT } from "../http/common-parameters.ts";
-import { badRequest } from "../http/http-error.ts";
+import { EVENTS_TYPE, eventStream, lastEventId, type ServerEvent } from "../http/event-stream.ts";
+import { badRequest, interrupted } from "../http/http-error.ts";
 import { JSON_MEDIA_TYPE, preferredType } from "../http/json-fields.ts";
 import { jsonLine } from "../http/json-pieces.ts";
 import { intervalOptions, keyOrInterval } from "../http/keys.ts";
-import { problemOf } from "../http/problem.ts";
-import type { Answer, Input, Plan, Route } from "../http/route.ts";
+import { LINES_TYPE, lineStream, linesSchema } from "../http/line-stream.ts";
+import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import { COUNT, jsonContent, list, object, TEXT } from "../http/schemas.ts";
 import { CHANGE, type ChangeEvent, watchedFields } from "./changes.ts";
-import { ENDED, eventsWithIds, type Start, startOf } from "./event-ids.ts";
 
-const EVENTS_TYPE = "text/event-stream";
-const LINES_TYPE = "application/x-ndjson";
 const WAIT_MS = 30_000;
 const WAIT_MS_MAX = 60_000;
 /** How long a poll waits after the first change, to batch further changes. */
@@ -50,7 +49,7 @@ export const WATCH_ROUTE: Route = {
     {
       name: "cursor",
       kind: "text",
-      describe: "resumes from this cursor; a sharded prefix needs it instead of from",
+      describe: "resumes after the event, line or poll with this cursor or event ID",
     },
     { name: "prev", kind: "flag", describe: "also returns the previous record" },
     {
@@ -67,10 +66,13 @@ export const WATCH_ROUTE: Route = {
     replies: {
       200: {
         describe:
-          "the changes; next is the revision at which the next poll begins; a sharded prefix has a cursor instead",
+          "the changes; the next poll begins at cursor, or at the revision next, which a sharded prefix lacks",
         content: {
-          "application/json": object({ events: list(CHANGE), "next?": COUNT, "cursor?": TEXT }),
-          [LINES_TYPE]: CHANGE,
+          "application/json": object({ events: list(CHANGE), "next?": COUNT, cursor: TEXT }),
+          [LINES_TYPE]: linesSchema(
+            CHANGE,
+            object({ kind: { const: "progress" }, revision: COUNT, cursor: TEXT }),
+          ),
           [EVENTS_TYPE]: TEXT,
         },
       },
@@ -84,52 +86,54 @@ export const WATCH_ROUTE: Route = {
 };
 
 interface Wanted {
-  readonly bounds: Bounds;
   readonly watch: Watch;
-  readonly start: Start;
   readonly withPrevious: boolean;
 }
-
-type Form = "events" | "lines" | "poll";
 
 function planWatch(input: Input): Plan {
   const { query, headers } = input;
   const interval = keyOrInterval(query);
   const start = startOf(input);
-  // A reconnecting client resumes from its last event.
-  const at = headers["last-event-id"] === undefined ? atOf(input) : {};
   const withPrevious = query.flag("prev");
   const waitMs = query.duration("wait", WAIT_MS_MAX) ?? WAIT_MS;
-  const form = formOf(headers.accept);
-  if (form !== "poll" && query.text("wait") !== undefined)
+  const type = preferredType(headers.accept, JSON_MEDIA_TYPE, EVENTS_TYPE, LINES_TYPE);
+  if ((type === EVENTS_TYPE || type === LINES_TYPE) && query.text("wait") !== undefined)
     throw badRequest("wait applies only to long polling");
   return {
     touches: [{ access: "read", start: interval.start, end: interval.end }],
     act: async (context) => {
-      const options: WatchOptions = {
+      const watch = context.client.watch({
         ...intervalOptions(interval),
-        ...(start.from === undefined ? {} : { from: start.from }),
-        ...(start.cursor === undefined ? {} : { cursor: start.cursor }),
+        ...start,
         ...(context.change.timeoutMs === undefined ? {} : { timeoutMs: context.change.timeoutMs }),
-        ...at,
         previous: withPrevious,
         progress: true,
         signal: context.ended(),
         onOutage: endOnOutage,
-      };
-      const watch = context.client.watch(options);
-      if (start.wasReached) Watch.markResumed(watch);
-      const wanted = { watch, start, withPrevious, bounds: context.bounds };
-      if (form === "poll") return polled(wanted, context.timers, waitMs);
-      return streamed(wanted, { form, isResumed: headers["last-event-id"] !== undefined });
+      });
+      const wanted = { watch, withPrevious };
+      // Until the response begins, an error can still set its status.
+      await watch.started;
+      if (type === EVENTS_TYPE) return eventStream(eventsOf(wanted), context.timers);
+      return type === LINES_TYPE ? lineStream(linesOf(wanted), NO_STORE) : polled(wanted, context, waitMs);
     },
   };
 }
 
-function formOf(accept: string | undefined): Form {
-  const type = preferredType(accept, JSON_MEDIA_TYPE, EVENTS_TYPE, LINES_TYPE);
-  if (type === EVENTS_TYPE) return "events";
-  return type === LINES_TYPE ? "lines" : "poll";
+/** A client that reconnects repeats its first URL, so the ID of its last event takes precedence. */
+function startOf(input: Input): Pick<WatchOptions, "from" | "at" | "cursor"> {
+  const from = input.query.integer("from", 1, Number.MAX_SAFE_INTEGER);
+  const cursor = input.query.text("cursor");
+  const id = lastEventId(input.headers);
+  if (id === undefined)
+    return {
+      ...atOf(input),
+      ...(from === undefined ? {} : { from }),
+      ...(cursor === undefined ? {} : { cursor }),
+    };
+  // An ID does not say that its watch is still waiting for a future revision, but the URL does.
+  if (from !== undefined && id === `${from - 1}`) return { from };
+  return { cursor: cursor !== undefined && id === eventIdOf(cursor) ? cursor : id };
 }
 
 /**
@@ -142,20 +146,20 @@ export function endOnOutage(error: KvdError): never {
 
 /** Responds with whole revisions. The wait limits only how long the poll stays idle, so every poll makes progress. */
 async function polled(
-  { watch, start, withPrevious, bounds }: Wanted,
-  timers: Timers,
+  { watch, withPrevious }: Wanted,
+  { timers, bounds }: Context,
   waitMs: number,
 ): Promise<Answer> {
-  let next = await watch.started;
   const changes: ChangeEvent[] = [];
   const deadline = new PollDeadline(watch, timers, waitMs);
   let lingers = false;
   let whole = 0;
+  let position = Watch.cursorOf(watch);
   try {
-    for await (const { event } of eventsWithIds(watch, start, bounds)) {
+    for await (const event of watch) {
       if (event.kind !== "progress") changes.push(event);
       if (Watch.isMidRevision(watch)) continue;
-      next = event.revision + 1;
+      position = Watch.cursorOf(watch);
       whole = changes.length;
       if (bounds.pollChanges.isReachedBy(whole)) break;
       // Existing changes arrive immediately, so one response can include them all.
@@ -170,12 +174,10 @@ async function polled(
   } finally {
     deadline.cancel();
   }
-  const { cursor } = watch;
-  // The watch can end within a revision. If its keys were sharded meanwhile, the cursor may have passed some of them.
-  const events = changes
-    .filter((change, index) => index < whole || (cursor !== undefined && Watch.hasPassed(watch, change)))
-    .map((change) => watchedFields(change, withPrevious));
-  return plainJson({ events, ...(cursor === undefined ? { next } : { cursor }) }, NO_STORE);
+  const events = changes.slice(0, whole).map((change) => watchedFields(change, withPrevious));
+  const cursor = formatCursor(position);
+  const offset = offsetOf(cursor);
+  return plainJson({ events, ...(offset?.skip === 0 && { next: offset.from }), cursor }, NO_STORE);
 }
 
 /** Closes the watch of a poll at the first revision boundary after its deadline. */
@@ -226,43 +228,18 @@ class PollDeadline {
   }
 }
 
-interface Streamed {
-  readonly form: Exclude<Form, "poll">;
-  /**
-   * Whether the client reconnected automatically. EventSource does not expose the HTTP status to the application, so
-   * such clients receive errors as events.
-   */
-  readonly isResumed: boolean;
-}
-
-async function streamed(wanted: Wanted, { form, isResumed }: Streamed): Promise<Answer> {
-  if (!(form === "events" && isResumed)) await wanted.watch.started;
-  const chunks = form === "events" ? eventsOf(wanted) : linesOf(wanted);
-  const type = form === "events" ? EVENTS_TYPE : LINES_TYPE;
-  return { status: 200, headers: NO_STORE, body: { kind: "stream", type, chunks } };
-}
-
-async function* eventsOf({ watch, start, withPrevious, bounds }: Wanted) {
-  try {
-    for await (const { event, id } of eventsWithIds(watch, start, bounds)) {
-      const data =
-        event.kind === "progress" ? { revision: event.revision } : watchedFields(event, withPrevious);
-      yield `event: ${event.kind}\nid: ${id()}\ndata: ${jsonLine(data)}\n\n`;
-    }
-  } catch (error) {
-    const { body } = problemOf(error, "", false);
-    yield `event: reset\ndata: ${jsonLine(body)}\n${body["retryable"] === true ? "" : `id: ${ENDED}${body["code"]}\n`}\n`;
+async function* eventsOf({ watch, withPrevious }: Wanted): AsyncGenerator<ServerEvent> {
+  for await (const event of watch) {
+    const { kind, revision } = event;
+    const id = eventIdOf(present(watch.cursor, "a started watch has a cursor"));
+    yield { kind, id, data: kind === "progress" ? { revision } : watchedFields(event, withPrevious) };
   }
 }
 
-async function* linesOf({ watch, start, withPrevious, bounds }: Wanted) {
-  try {
-    for await (const { event } of eventsWithIds(watch, start, bounds)) {
-      const data = event.kind === "progress" ? event : watchedFields(event, withPrevious);
-      yield `${jsonLine({ ...data, cursor: watch.cursor })}\n`;
-    }
-  } catch (error) {
-    yield `${jsonLine({ error: problemOf(error, "", false).body })}\n`;
-    throw error;
+async function* linesOf({ watch, withPrevious }: Wanted): AsyncIterable<string> {
+  for await (const event of watch) {
+    const data = event.kind === "progress" ? event : watchedFields(event, withPrevious);
+    yield `${jsonLine({ ...data, cursor: watch.cursor })}\n`;
   }
+  throw interrupted();
 }

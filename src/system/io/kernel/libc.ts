@@ -31,7 +31,9 @@ export interface Libc {
   setgroups(count: number, groups: Uint32Array): number;
   initgroups(user: string, group: number): number;
   socket(family: number, type: number, protocol: number): number;
-  setsockopt(...args: [descriptor: number, level: number, name: number, value: Int32Array, bytes: 4]): number;
+  setsockopt(
+    ...args: [descriptor: number, level: number, name: number, value: Int32Array, bytes: 4 | 8]
+  ): number;
   sendmsg(descriptor: number, header: MessageHeader, flags: number): number;
   sendto(
     ...args: [

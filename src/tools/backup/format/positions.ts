@@ -13,7 +13,9 @@ export interface Place {
 }
 
 export function marksOf(position: Position): WatchPosition {
-  return typeof position === "number" ? [{ ...ALL_KEYS, from: position }] : parseCursor(position, ALL_KEYS);
+  return typeof position === "number"
+    ? [{ ...ALL_KEYS, from: position }]
+    : parseCursor(position, ALL_KEYS).marks;
 }
 
 export function placeOf({ change, revision }: SideEntry): Place {

@@ -1,6 +1,6 @@
 import type { Client } from "../../../client/client.ts";
 import type { KeyChange } from "../../../client/replies.ts";
-import { formatCursor } from "../../../client/watches/watch-cursor.ts";
+import { formatCursor, offsetOf } from "../../../client/watches/watch-cursor.ts";
 import { pointOfChange } from "../../../client/watches/watch-poll.ts";
 import { type Mark, nextRevisionOf, placedMarks } from "../../../client/watches/watch-position.ts";
 import { compareBytes, equalBytes } from "../../../core/base/bytes.ts";
@@ -60,7 +60,7 @@ export async function presentPosition(client: Client, signal: AbortSignal): Prom
     const watch = client.watch({ signal });
     try {
       const revision = await watch.started;
-      return watch.cursor ?? revision;
+      return positionOf(watch.cursor) ?? revision;
     } catch (error) {
       if (!isStillDeleting(error)) throw error;
     } finally {
@@ -87,7 +87,7 @@ export async function presentCut(
     const lowest = new Map<GroupId, number>();
     for (const { group, from } of lanes) lowest.set(group, Math.min(from, lowest.get(group) ?? from));
     const marks = lanes.map((lane) => ({ ...lane, from: lowest.get(lane.group) ?? lane.from }));
-    return { target, cut: formatCursor(marks) };
+    return { target, cut: formatCursor({ marks }) };
   }
 }
 
@@ -137,7 +137,7 @@ export async function copyChanges(
         if (beyond < 0 || (beyond > 0 && count < nextCheck)) continue;
         nextCheck = count + Math.min(CHECK_GAP.changes, count * CHECK_GAP.share);
       }
-      const to = watch.cursor ?? event.revision + 1;
+      const to = positionOf(watch.cursor) ?? event.revision + 1;
       if (!hasReached(to, target)) continue;
       if (block.length > 0) await write(encodeBlock({ changes: block, side: [] }));
       return { to, count };
@@ -166,6 +166,11 @@ function overlap(left: Mark, right: Mark): boolean {
   if (!beginsBelowEnd(left, right) || !beginsBelowEnd(right, left)) return false;
   if (!left.scope || !right.scope || !equalBytes(left.scope.prefix, right.scope.prefix)) return true;
   return (left.scope.shards & right.scope.shards) !== 0n;
+}
+
+/** A backup stores a cursor only where a revision is not enough. */
+function positionOf(cursor: string | undefined): Position | undefined {
+  return cursor && (offsetOf(cursor)?.from ?? cursor);
 }
 
 function rethrow(error: Error): never {

@@ -73,6 +73,17 @@ t.test("a command is run for each change, and its failure ends the watch", async
   t.match(quiet.stderr, /was terminated by SIGKILL/);
 });
 
+t.test("a watch resumes inside a revision from a printed cursor, or from a failed command", async (t) => {
+  const from = `${(await currentRevision()) + 1}`;
+  await kvcli("mput", "cut/a=1", "cut/b=2", "cut/c=3");
+  const watch = (...args: string[]) => kvcli("watch", "--prefix", "cut/", "--once", ...args);
+  const [first = ""] = (await watch("--from", from, "-o", "json")).stdout.split("\n");
+  t.equal((await watch("--cursor", JSON.parse(first).cursor, "-o", "value")).stdout, "2\n3\n");
+  const { stderr } = await watch("--from", from, "--exec", "test $KVD_KEY != cut/c");
+  const cursor = /resume with --cursor (\S+)/.exec(stderr)?.[1] ?? "";
+  t.equal((await watch("--cursor", cursor, "-o", "value")).stdout, "3\n");
+});
+
 t.test("--write mirrors a value to a file from the start, and a delete keeps the file", async (t) => {
   const file = join(dir, "app.cfg");
   const link = join(dir, "link.cfg");

@@ -214,7 +214,9 @@ t.test("the holder is streamed as events, now and on every change", async (t) =>
   t.equal(status, 200);
   t.equal(headers["content-type"], "text/event-stream; charset=utf-8");
   t.equal(headers["x-accel-buffering"], "no", "nginx passes each event on at once");
-  const events = [...text.matchAll(/^event: holder\ndata: (.*)$/gm)].map(([, data = ""]) => JSON.parse(data));
+  const events = [...text.matchAll(/^event: holder\nid: \d+\ndata: (.*)$/gm)].map(([, data = ""]) =>
+    JSON.parse(data),
+  );
   t.match(events, [
     { held: true, lease: mine, value: "host-7" },
     { held: false, fencing_token: null },

@@ -11,6 +11,7 @@ import type { Ask, Simulated } from "../simulated-gateway.ts";
 import { simulatedGateway } from "../simulated-gateway.ts";
 
 const SSE = { accept: "text/event-stream" };
+const RESET = /\nevent: reset\ndata: .*"retryable":true.*\nretry: 1000\n\n$/;
 const DOWN = failure("timeout", "not_applied", "the group is down");
 const MOVED = { afterMs: 0, failure: failure("moved", "not_applied", "the keys have moved") };
 
@@ -57,7 +58,7 @@ t.test("a poll returns the available events and the next revision", async (t) =>
     ],
     next: 4,
   });
-  t.same((await ask("GET /v1/watch?key=a&from=4&wait=1s")).json, { events: [], next: 4 });
+  t.match((await ask("GET /v1/watch?key=a&from=4&wait=1s")).json, { events: [], next: 4 });
   t.match((await ask("GET /v1/watch?key=b&from=1&wait=1s")).json, {
     events: [{ revision: 2 }, { revision: 3 }],
     next: 4,
@@ -123,7 +124,8 @@ function pollGroups(t: Test, wait: string, answer: (keys: string, request: Watch
     return { body: { events, next: page.skip ? 10 : 11, skip: page.skip ?? 0 } };
   };
   const source = { map: { ...EMPTY_MAP, past: [move] }, timers: world, ask: poll } as never;
-  const plan = { start: bytes("t"), end: bytes("v"), from: 10, previous: false, progress: true };
+  const keys = { start: bytes("t"), end: bytes("v") };
+  const plan = { ...keys, cursor: { marks: [{ ...keys, from: 10 }] }, previous: false, progress: true };
   client.watch = ({ onOutage } = {}) =>
     new Watch({ ...plan, onOutage, consistency: LINEARIZABLE, timeoutMs: 5000 }, source, () => undefined);
   return ask(`GET /v1/watch?start=t&end=v&wait=${wait}`);
@@ -162,17 +164,12 @@ t.test("a poll waits for a slow group only during its first second", async (t) =
 });
 
 t.test(
-  "a poll whose keys are sharded within a revision returns all that its cursor has passed",
+  "a watch fails if a node of 0.12.0 cannot finish a revision from before its keys were sharded",
   async (t) => {
-    const answer = await pollGroups(t, "1s", (range, { from, skip, waitMs }) => {
-      if (range === "tv") return skip === 0 ? { afterMs: 0, keys: ["t0", "t1"], skip: 2 } : MOVED;
-      if (from > 10) return { afterMs: waitMs };
-      return range === "uv" ? { afterMs: 5, keys: ["u0"] } : { afterMs: 10, keys: ["t0", "t1"] };
-    });
-    t.match(answer.json, {
-      events: [{ key: "t0" }, { key: "t1" }, { key: "u0" }],
-      cursor: /^c74..sg-b_75.75.sg-b/,
-    });
+    const answer = await pollGroups(t, "30s", (_, { skip }) =>
+      skip === 0 ? { afterMs: 0, keys: ["t0", "u0"], skip: 2 } : MOVED,
+    );
+    t.match(answer, { status: 410, json: { code: "compacted" } });
   },
 );
 
@@ -192,21 +189,41 @@ t.test("a position that the cluster has not reached is reset, unless the client 
   t.match(await resumed("&from=10", "9"), /^event: progress\nid: 9\n/);
   const { ask } = simulatedGateway(t);
   t.match(await ask("GET /v1/watch?prefix=&cursor=c..sg-9&wait=1ms"), { status: 410 });
-  t.match(await ask("GET /v1/watch?prefix=&from=9&wait=1ms"), { status: 200, json: { next: 9 } });
+  const { json } = await ask("GET /v1/watch?prefix=&from=9&wait=1ms");
+  t.match(json, { next: 9 });
+  t.same((await ask(`GET /v1/watch?prefix=&cursor=${json["cursor"]}&wait=1ms`)).json, json);
 });
 
-t.test("an NDJSON watch streams one change per line", async (t) => {
-  const simulated = simulatedGateway(t);
-  await filled(simulated.ask);
-  const text = await streamed(simulated, "/v1/watch?key=a&from=1", { accept: "application/x-ndjson" });
-  const lines = text
-    .trimEnd()
-    .split("\n")
-    .map((line) => JSON.parse(line) as { kind: string; revision: number });
-  t.match(lines, [
-    { kind: "put", revision: 1 },
-    { kind: "put", revision: 2 },
-  ]);
+t.test("an NDJSON watch streams one change per line, and fails when the node stops", async (t) => {
+  const { ask, gateway, world } = simulatedGateway(t);
+  await filled(ask);
+  const request = {
+    url: "/v1/watch?key=a&from=1",
+    headers: { accept: "application/x-ndjson" },
+    payloadAsStream: true,
+  };
+  const stream = (await world.resolve(gateway.app.inject(request).then((answer) => answer))).stream();
+  let text = "";
+  const failed = new Promise((resolve) =>
+    stream
+      .on("data", (chunk) => (text += chunk))
+      .on("error", resolve)
+      .on("end", resolve),
+  );
+  await world.run(1_000);
+  await world.resolve(gateway.close());
+  t.type(await failed, Error);
+  t.match(
+    text
+      .trimEnd()
+      .split("\n")
+      .map((line) => JSON.parse(line)),
+    [
+      { kind: "put", revision: 1 },
+      { kind: "put", revision: 2 },
+      { error: { code: "unavailable", retryable: true } },
+    ],
+  );
 });
 
 t.test("an invalid watch is refused", async (t) => {
@@ -257,8 +274,8 @@ t.test("streams and polls end with an error when the node loses its leader", asy
   await world.run(1_000);
   world.leader = undefined;
   const [events, holders, lines, poll] = await world.resolve(Promise.all(answers));
-  t.match(events, /\nevent: reset\ndata: .*"retryable":true.*\n\n$/);
-  t.match(holders, /\nevent: reset\ndata: .*"retryable":true.*\nid: reset\n\n$/);
+  t.match(events, RESET);
+  t.match(holders, RESET);
   t.equal(lines, "cut");
   t.match(poll, /^503 /);
   for (const node of world.nodes) node.intercept = () => "drop";

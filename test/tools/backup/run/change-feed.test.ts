@@ -5,10 +5,12 @@ import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts
 import { QUIET_JOB as job } from "../../../framework/storage/trial-disk.ts";
 
 const cursorAt = (low: number, high: number) =>
-  formatCursor([
-    { start: Buffer.from(""), end: Buffer.from("m"), from: low },
-    { start: Buffer.from("m"), end: undefined, from: high },
-  ]);
+  formatCursor({
+    marks: [
+      { start: Buffer.from(""), end: Buffer.from("m"), from: low },
+      { start: Buffer.from("m"), end: undefined, from: high },
+    ],
+  });
 
 t.test("a cycle ends soon after its last group has skipped the target revision", async (t) => {
   const deletion = (key: string, revision: number) => ({

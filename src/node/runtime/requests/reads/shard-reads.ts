@@ -5,9 +5,9 @@ import { ROOT_GROUP } from "../../../../core/base/ids.ts";
 import { keyAccess } from "../../../../core/kv/access/key-access.ts";
 import type { EventReader } from "../../../../core/kv/history/change-record.ts";
 import type { KeyInterval } from "../../../../core/kv/key-record.ts";
-import { crossShard, locate } from "../../../../core/kv/shards/location.ts";
-import { movedAway, type OwnedShards } from "../../../../core/kv/shards/owned-shards.ts";
-import { ALL_SHARDS, entryFor, shardBit } from "../../../../core/kv/shards/shard.ts";
+import { crossShard, locate, overlapsPrefix } from "../../../../core/kv/shards/location.ts";
+import { movedAway, type OwnedShards, type Transfer } from "../../../../core/kv/shards/owned-shards.ts";
+import { ALL_SHARDS, entryFor, type ShardSet, shardBit } from "../../../../core/kv/shards/shard.ts";
 import type { WatchRequest } from "../../../../core/wire/request-messages.ts";
 import type { ReadRequest } from "./waiting-reads.ts";
 
@@ -86,6 +86,7 @@ export function watchEnd(ownedShards: OwnedShards, request: WatchRequest): numbe
     .transfersOf(request, request.scope)
     .filter(({ revision, isArrival }) => revision >= request.from + (isArrival ? 1 : 0));
   const [first] = later;
+  if (finishesRevision(ownedShards, request, later)) return first?.revision ?? Number.POSITIVE_INFINITY;
   if (first === undefined) return readRefusal(ownedShards, request) ?? Number.POSITIVE_INFINITY;
   const { prefix } = request.scope ?? first;
   // Shards of different prefixes cannot be compared. Both occur here when a merged prefix overlaps a later one.
@@ -94,15 +95,38 @@ export function watchEnd(ownedShards: OwnedShards, request: WatchRequest): numbe
   const wanted = location.kind === "tag" ? shardBit(location.shard) : request.scope?.shards;
   if (wanted === undefined) return movedAway(ownedShards);
   if (foreign !== undefined) return compacted(request.from, foreign.revision + 1);
-  const now =
-    entryFor(ownedShards.held, prefix)?.shards ?? (ownedShards.group === ROOT_GROUP ? ALL_SHARDS : 0n);
-  const then = later.reduceRight(
-    (held, { isArrival, shards }) => (isArrival ? held & ~shards : held | shards),
-    now,
-  );
-  return (then & wanted) === wanted && first.revision > request.from
+  return (heldBefore(ownedShards, prefix, later) & wanted) === wanted && first.revision > request.from
     ? first.revision
     : movedAway(ownedShards);
+}
+
+/**
+ * Whether a watch is inside a revision from before its keys were sharded. It has counted the changes of its whole interval, and
+ * could not divide that count among the parts.
+ */
+function finishesRevision(
+  ownedShards: OwnedShards,
+  request: WatchRequest,
+  later: readonly Transfer[],
+): boolean {
+  if (request.skip === 0 || request.scope !== undefined || ownedShards.group !== ROOT_GROUP) return false;
+  return (
+    later[0]?.revision !== request.from &&
+    [...ownedShards.held, ...later].every(
+      ({ prefix }) =>
+        !overlapsPrefix(request, prefix) || heldBefore(ownedShards, prefix, later) === ALL_SHARDS,
+    )
+  );
+}
+
+/** The shards of a prefix that a group held before these transfers. */
+function heldBefore({ held, group }: OwnedShards, prefix: Uint8Array, later: readonly Transfer[]): ShardSet {
+  return later
+    .filter((transfer) => equalBytes(transfer.prefix, prefix))
+    .reduceRight(
+      (then, { isArrival, shards }) => (isArrival ? then & ~shards : then | shards),
+      entryFor(held, prefix)?.shards ?? (group === ROOT_GROUP ? ALL_SHARDS : 0n),
+    );
 }
 
 function keysRead(request: ReadRequest): KeyInterval | undefined {

@@ -1,0 +1,113 @@
+// Server-sent events, as an EventSource needs them. It reconnects whenever a stream ends, and sends the ID of its last event. It
+// gives up at any status but 200, and does not tell the application why. So:
+//
+// - Every event has an ID, by which a reconnect is recognized.
+// - A stream ends with a `reset` event that holds the error. A reconnect gets that event in place of an error status.
+// - After an error that will not pass, the ID is `ended:CODE`. It is refused with 410, which stops the EventSource.
+// - An idle stream sends a comment, so that proxies keep it open and clients can detect a dead host.
+
+import type { IncomingHttpHeaders } from "node:http";
+import { KvdError } from "../../../core/base/errors.ts";
+import type { Timers } from "../../../core/base/seams.ts";
+import { HttpError, interrupted } from "./http-error.ts";
+import { JSON_MEDIA_TYPE, preferredType } from "./json-fields.ts";
+import { jsonLine } from "./json-pieces.ts";
+import { type Problem, problemOf } from "./problem.ts";
+import type { Answer } from "./route.ts";
+
+export const EVENTS_TYPE = "text/event-stream";
+
+const ENDED = "ended:";
+/** Well below the idle timeouts of nginx (60 s) and of Debian's HAProxy (50 s). */
+const HEARTBEAT_MS = 10_000;
+const HEARTBEAT = ": heartbeat\n\n";
+/** The delay before a reconnect, like `Retry-After`. */
+const RETRY_MS = 1_000;
+const NO_STORE = { "Cache-Control": "no-store" };
+
+export interface ServerEvent {
+  readonly kind: string;
+  readonly id: string;
+  readonly data: object;
+}
+
+/** The ID with which a client reconnects. Throws an HttpError if its stream has ended for good. */
+export function lastEventId(headers: IncomingHttpHeaders): string | undefined {
+  const id = headers["last-event-id"]?.toString() || undefined;
+  if (!id?.startsWith(ENDED)) return id;
+  const message = "this stream has ended; read the keys again, and start a new one without Last-Event-ID";
+  throw new HttpError(410, id.slice(ENDED.length, 40), message);
+}
+
+/** Streams events. They must end once `Context.ended` fires, and not before. Rejects if they fail before the first one. */
+export async function eventStream(events: AsyncIterator<ServerEvent>, timers: Timers): Promise<Answer> {
+  const chunks = withHeartbeats(events, timers);
+  const first = await chunks.next();
+  async function* all(): AsyncIterable<string> {
+    yield first.value;
+    try {
+      yield* chunks;
+    } catch (error) {
+      yield resetText(problemOf(error, "", false));
+    }
+  }
+  return { status: 200, headers: NO_STORE, body: { kind: "stream", type: EVENTS_TYPE, chunks: all() } };
+}
+
+/**
+ * The `reset` event that replaces an error response, if the request is a reconnect. Undefined otherwise, and for a request that
+ * is invalid or not authenticated, since repeating it is useless.
+ */
+export function resetInsteadOf(
+  error: unknown,
+  problem: Problem,
+  headers: IncomingHttpHeaders,
+): Answer | undefined {
+  const id = headers["last-event-id"];
+  if (!id || preferredType(headers.accept, JSON_MEDIA_TYPE, EVENTS_TYPE) !== EVENTS_TYPE) return undefined;
+  if (
+    problem.body["retryable"] !== true &&
+    !(error instanceof KvdError && error.failure.code !== "bad_request")
+  )
+    return undefined;
+  // By the standard, the first event of a connection clears the client's ID unless it has one.
+  const bytes = Buffer.from(resetText(problem, `${id}`));
+  return {
+    status: 200,
+    headers: NO_STORE,
+    body: { kind: "bytes", type: `${EVENTS_TYPE}; charset=utf-8`, bytes },
+  };
+}
+
+function resetText({ body }: Problem, lastId?: string): string {
+  const id = body["retryable"] === true ? lastId : `${ENDED}${body["code"]}`;
+  return `event: reset\ndata: ${jsonLine(body)}\n${id === undefined ? "" : `id: ${id}\n`}retry: ${RETRY_MS}\n\n`;
+}
+
+/** It does not use `Promise.race`, which would leak memory with each heartbeat until the next event. */
+async function* withHeartbeats(
+  events: AsyncIterator<ServerEvent>,
+  timers: Timers,
+): AsyncGenerator<string, never> {
+  for (;;) {
+    let isSettled = false;
+    let wake = (): void => undefined;
+    const next = events.next();
+    const settle = (): void => {
+      isSettled = true;
+      wake();
+    };
+    next.then(settle, settle);
+    while (!isSettled) {
+      const timer = timers.after(HEARTBEAT_MS, () => wake());
+      await new Promise<void>((resolve) => {
+        wake = resolve;
+      });
+      timer.cancel();
+      if (!isSettled) yield HEARTBEAT;
+    }
+    const { done, value } = await next;
+    if (done) throw interrupted();
+    yield `event: ${value.kind}\nid: ${value.id}\ndata: ${jsonLine(value.data)}\n\n`;
+  }
+}
