@@ -1,4 +1,4 @@
-import { readdirSync, rmdirSync, rmSync, statSync } from "node:fs";
+import { readdirSync, rmdirSync, statSync, unlinkSync } from "node:fs";
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -15,18 +15,33 @@ export async function withScratch<T>(
   const path = await local(file === undefined ? tmpdir() : start, () => mkdtemp(`${start}-`));
   const pinned = isExposed(path) ? await local(path, async () => pinOwn(path)) : undefined;
   const remove = (): void => {
-    if (pinned === undefined) return rmSync(path, { recursive: true, force: true });
-    for (const name of readdirSync(pinned.path)) rmSync(join(pinned.path, name), { recursive: true });
-    pinned.close();
-    rmdirSync(path);
+    try {
+      removeContents(pinned?.path ?? path);
+      rmdirSync(path);
+    } catch (error) {
+      const { code = "" } = error as NodeJS.ErrnoException;
+      // NFS and FUSE keep a file that is still open under a hidden name, so the rest has to wait for the exit.
+      if (["ENOTEMPTY", "EBUSY"].includes(code)) return;
+      if (code !== "ENOENT") throw error;
+    }
+    process.off("exit", remove);
+    pinned?.close();
   };
   // A failed commit terminates the process immediately.
   process.once("exit", remove);
   try {
     return await use(pinned?.path ?? path);
   } finally {
-    process.off("exit", remove);
     remove();
+  }
+}
+
+/** Makes one pass. `rmSync` repeats until the directory is empty, which may be forever. */
+function removeContents(directory: string): void {
+  for (const entry of readdirSync(directory, { withFileTypes: true })) {
+    const path = join(directory, entry.name);
+    if (entry.isDirectory()) removeContents(path);
+    (entry.isDirectory() ? rmdirSync : unlinkSync)(path);
   }
 }
 

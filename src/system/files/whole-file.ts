@@ -1,9 +1,11 @@
+import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
-import { type FileHandle, open, rename, rm } from "node:fs/promises";
+import { type FileHandle, open, readdir, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { dirname } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { diskFaultOf } from "../../core/base/disk-fault.ts";
 import { hinted, localError, ProgramError } from "../../core/base/program-error.ts";
+import { removeTree } from "./descriptors.ts";
 import { keepAccess, type OutputFile, outputFile } from "./output-file.ts";
 import { createFile } from "./owner.ts";
 import { WriteBuffer } from "./write-buffer.ts";
@@ -18,8 +20,8 @@ const MODE = 0o600;
 type Replacing = boolean | "afresh";
 
 /**
- * A file that gets its name only once it is complete and on disk. Until then it is `NAME.PID.part`, which `abandon` removes.
- * All methods reject with a ProgramError.
+ * A file that gets its name only once it is complete and on disk. Until then it is `NAME.PID-TAG.part`, which `abandon`
+ * removes, or else the next run. All methods reject with a ProgramError.
  */
 export class WholeFile {
   readonly #path: string;
@@ -28,9 +30,9 @@ export class WholeFile {
   readonly #part: FileHandle;
   readonly #buffer = new WriteBuffer((bytes) => local(this.#path, () => this.#part.writeFile(bytes)));
 
-  private constructor(path: string, mayReplace: boolean, part: FileHandle) {
+  private constructor(path: string, partPath: string, mayReplace: boolean, part: FileHandle) {
     this.#path = path;
-    this.#partPath = partPathOf(path);
+    this.#partPath = partPath;
     this.#mayReplace = mayReplace;
     this.#part = part;
   }
@@ -39,8 +41,11 @@ export class WholeFile {
     if (!replacing) refuseExisting(given);
     const output = replacing === "afresh" ? undefined : outputFile(given);
     const path = output?.path ?? given;
-    const part = await local(path, () => createSuccessor(partPathOf(path), mode, output));
-    return new WholeFile(path, replacing !== false, part);
+    await removeAbandoned(path);
+    // Without the tag, a run in another container could take this name, and this run would publish its incomplete file.
+    const partPath = `${path}.${process.pid}-${randomBytes(3).toString("hex")}.part`;
+    const part = await local(path, () => createSuccessor(partPath, mode, output));
+    return new WholeFile(path, partPath, replacing !== false, part);
   }
 
   /** Writes a file whose content is already in memory. */
@@ -129,8 +134,21 @@ export async function syncDirectory(path: string): Promise<void> {
   await handle.sync().finally(() => handle.close());
 }
 
-function partPathOf(path: string): string {
-  return `${path}.${process.pid}.part`;
+/** Removes what killed runs have left of this path, as far as it can. In a container, every run may have the same pid. */
+export async function removeAbandoned(path: string): Promise<void> {
+  for (const name of await readdir(dirname(path)).catch(() => [])) {
+    const [, target, pid] = /^(.*)\.(\d+)(?:-[0-9a-f]{6})?\.part$/.exec(name) ?? [];
+    if (target === basename(path) && (Number(pid) === process.pid || !isRunning(Number(pid))))
+      await removeTree(join(dirname(path), name)).catch(() => undefined);
+  }
+}
+
+function isRunning(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code !== "ESRCH";
+  }
 }
 
 /** Throws if the path exists. Long operations call this before they start. */

@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -58,4 +59,17 @@ t.test("the start can be rewritten while it is still buffered", async (t) => {
   await file.write(BYTES);
   await file.finish();
   t.equal(readFileSync(path, "utf8"), "CONtentcontent");
+});
+
+t.test("the next run removes what killed ones left, even under its own pid", async (t) => {
+  const directory = t.testdir();
+  const gone = spawnSync("true").pid;
+  const kept = [`file.${process.ppid}-0a0b0c.part`, `other.${gone}.part`];
+  for (const name of [...kept, `file.${process.pid}.part`, `file.${gone}-0a0b0c.part`])
+    writeFileSync(join(directory, name), "");
+  const killed = await WholeFile.create(join(directory, "file"), true);
+  await WholeFile.save(join(directory, "file"), BYTES, true);
+  t.same(readdirSync(directory), ["file", ...kept]);
+  await t.rejects(killed.finish(), /ENOENT/, "a run that was taken for dead publishes nothing");
+  t.equal(readFileSync(join(directory, "file"), "utf8"), "content");
 });

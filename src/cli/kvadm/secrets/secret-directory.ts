@@ -1,9 +1,8 @@
-import { existsSync } from "node:fs";
 import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
-import { basename, dirname, join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { localError, type ProgramError } from "../../../core/base/program-error.ts";
 import { AUTHORITY_CERT_FILE, AUTHORITY_CERT_MODE } from "../../../system/certificates/authority.ts";
-import { syncDirectory } from "../../../system/files/whole-file.ts";
+import { removeAbandoned, syncDirectory } from "../../../system/files/whole-file.ts";
 import { makeDirectories } from "../../../tools/dev/make-directories.ts";
 
 /**
@@ -37,15 +36,6 @@ export async function writeSecretDirectory(
     // A concurrent run may have won the race.
     await refuseFull(directory);
     throw cannotWrite(directory, error);
-  }
-}
-
-/** A run that was killed leaves its secrets behind. */
-async function removeAbandoned(path: string): Promise<void> {
-  for (const name of await readdir(dirname(path)).catch(() => [])) {
-    const [, target, pid] = /^(.*)\.(\d+)\.part$/.exec(name) ?? [];
-    if (target === basename(path) && (Number(pid) === process.pid || !existsSync(`/proc/${pid}`)))
-      await rm(join(dirname(path), name), { recursive: true, force: true });
   }
 }
 
