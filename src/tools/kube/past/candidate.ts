@@ -42,7 +42,7 @@ const REASONS = {
   leased: "it belongs to a lease",
   changed: "it has changed since the plan",
   edited: "it has been modified since that restore",
-  in_use: "it contains objects created since that restore",
+  in_use: "Kubernetes would also delete objects that were created or modified since that restore",
 } as const;
 
 /** Why the API server might not read or accept an object, or why it would do harm. `text` has the details. */

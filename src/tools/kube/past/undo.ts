@@ -5,7 +5,15 @@ import { fieldChanges, isNoise, isSystemManager, managerOf } from "../objects/fi
 import { isPlainDefaultAccount } from "../objects/manifest.ts";
 import { DEFINITIONS, hasContents, homesOf, pathOf } from "../objects/names.ts";
 import { isTerminating, objectIn } from "../objects/stored-object.ts";
-import { type Candidate, described, hasController, isRemade, reasonToKeepClaims } from "./candidate.ts";
+import type { Fields } from "../objects/tree.ts";
+import {
+  type Candidate,
+  described,
+  hasController,
+  isRemade,
+  ownedOf,
+  reasonToKeepClaims,
+} from "./candidate.ts";
 import { type Choice, leaveHomeless, refuseTooMany } from "./choice.ts";
 import { leaveUnclaimed, refuseErasure } from "./erasure.ts";
 import { markKeyOf } from "./mark.ts";
@@ -53,49 +61,44 @@ export async function chooseUndo(
 ): Promise<Choice> {
   const risks = new Risks();
   const chosen: Candidate[] = [];
-  const rescued: Candidate[] = [];
-  const newcomers: { readonly one: Candidate; readonly isKubernetes: boolean }[] = [];
+  /** The objects that the undo deletes, or makes terminating again. */
+  const doomed: Candidate[] = [];
+  const newcomers: Candidate[] = [];
+  /** The objects with changes by users since the restore. */
+  const staying: Candidate[] = [];
   for await (const { action, difference } of steps) {
     const name = nameOf(cluster, difference.key);
     if (name === undefined) continue;
     risks.note(name, difference);
     const revision = written.get(pathOf(name));
-    const isNewcomer =
-      difference.before === undefined &&
-      action !== "leave" &&
-      homesOf(name).some((home) => written.has(home));
-    if (revision === undefined && !isNewcomer) continue;
-    const one = described(name, difference, { rollsBack: true });
+    if (revision === undefined && (action === "leave" || difference.after === undefined)) continue;
     const [old, now] = [objectIn(difference.before), objectIn(difference.after)];
-    one.reason = reasonToKeepClaims(old, now);
-    if (isTerminating(old)) rescued.push(one);
+    const isInside = homesOf(name).some((home) => written.has(home));
     const isKubernetes =
       isRemade(name, now) || hasController(now) || (now !== undefined && isPlainDefaultAccount(now));
-    if (revision === undefined) newcomers.push({ one, isKubernetes });
-    else chosen.push(one);
-    if (
-      revision !== undefined &&
-      !isForced &&
-      !hasController(now) &&
-      (await isEdited(cluster, difference, revision))
-    )
-      one.reason = "edited";
-    refuseTooMany(chosen.length + newcomers.length);
+    if (revision === undefined && !isInside && (isKubernetes || ownedOf(now).ownerUids.length === 0))
+      continue;
+    const one = described(name, difference, { rollsBack: true });
+    if (revision === undefined) {
+      if (one.fate === "created") newcomers.push(one);
+      if (!isKubernetes && (one.fate === "created" || (!isForced && differsByUser(old, now))))
+        staying.push(one);
+    } else {
+      chosen.push(one);
+      const isLeft = !isForced && !hasController(now) && (await isEdited(cluster, difference, revision));
+      one.reason = isLeft ? "edited" : reasonToKeepClaims(old, now);
+      if (one.reason !== undefined && one.fate !== "deleted") staying.push(one);
+      // An encrypted namespace may have been terminating.
+      if (one.fate === "created" || isTerminating(old) || (old === undefined && hasContents(name)))
+        doomed.push(one);
+    }
+    refuseTooMany(chosen.length + Math.max(newcomers.length, staying.length));
   }
+  spare(doomed, staying);
   const created = chosen.filter(({ fate }) => fate === "created");
-  const staying = [
-    ...created.filter(({ reason }) => reason),
-    ...newcomers.flatMap(({ one, isKubernetes }) => (isKubernetes ? [] : one)),
-  ];
-  const needed = new Set(staying.flatMap(({ name }) => homesOf(name)));
-  for (const one of created)
-    if (hasContents(one.name) && needed.has(pathOf(one.name))) one.reason ??= "in_use";
-  for (const one of new Ownership(created).withDependants(staying)) one.reason ??= "edited";
   // These would never be garbage-collected once their namespace is deleted.
   const gone = new Set(created.flatMap(({ name, reason }) => (reason ? [] : pathOf(name))));
-  chosen.push(
-    ...newcomers.flatMap(({ one }) => (homesOf(one.name).some((home) => gone.has(home)) ? one : [])),
-  );
+  chosen.push(...newcomers.filter(({ name }) => homesOf(name).some((home) => gone.has(home))));
   // The other values were in the store just before the restore, and may be all that repairs it.
   const risky = chosen.filter(({ name, fate }) => fate === "deleted" || name.resource === DEFINITIONS);
   const review = async (registry: Registry): Promise<void> => {
@@ -107,10 +110,25 @@ export async function chooseUndo(
     await leaveUnclaimed(registry, chosen);
     await refuseErasure(
       registry,
-      [...created, ...rescued].filter(({ reason }) => !reason),
+      doomed.filter(({ reason }) => !reason),
     );
   };
   return { chosen, hasFound: true, review };
+}
+
+/** Skips each doomed object whose deletion would take a staying one with it, and the dependents of all that stays. */
+function spare(doomed: readonly Candidate[], staying: readonly Candidate[]): void {
+  const ownership = new Ownership(doomed);
+  const byPath = new Map(doomed.map((one) => [pathOf(one.name), one]));
+  const needed = new Set(staying);
+  for (const one of needed) {
+    const homes = homesOf(one.name).flatMap((home) => byPath.get(home) ?? []);
+    for (const holder of [...homes, ...ownership.ownersOf(one)]) {
+      holder.reason ??= "in_use";
+      needed.add(holder);
+    }
+  }
+  for (const one of ownership.withDependants([...needed])) one.reason ??= "edited";
 }
 
 async function isEdited(
@@ -120,9 +138,12 @@ async function isEdited(
 ): Promise<boolean> {
   if (difference.revision === revision) return false;
   const restored = objectIn((await client.get(difference.key, { revision, signal })).record);
-  const now = objectIn(difference.after);
-  if (restored === undefined || now === undefined) return true;
-  const changes = fieldChanges(restored, now).filter(
+  return differsByUser(restored, objectIn(difference.after));
+}
+
+function differsByUser(before: Fields | undefined, now: Fields | undefined): boolean {
+  if (before === undefined || now === undefined) return true;
+  const changes = fieldChanges(before, now).filter(
     (change) => !isNoise(change) && change.path[1] !== "finalizers",
   );
   // Only the owner of a field counts, because a controller's later write of the status renews its entry too.

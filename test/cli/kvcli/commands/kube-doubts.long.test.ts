@@ -1,6 +1,8 @@
 import t from "tap";
 import type { Client } from "../../../../src/client/client.ts";
+import { isTerminating } from "../../../../src/tools/kube/objects/stored-object.ts";
 import { applyObjects } from "../../../../src/tools/kube/past/apply.ts";
+import { markKeyOf } from "../../../../src/tools/kube/past/mark.ts";
 import { planObjects } from "../../../../src/tools/kube/past/object-restore.ts";
 import { scopeOf } from "../../../../src/tools/kube/past/scope.ts";
 import { JOB, object, pointInTime, recordOf, root, storedAt, testsOf } from "./kube-cluster.ts";
@@ -240,6 +242,42 @@ test("a rollback and its undo look like updates, also after a controller has ans
   await client.put(root + POOL, pool("v1", 5, { size: 9 }));
   t.match(await kvcli(`${undo} -y`), { status: 1, stdout: /it has been modified since/ });
   t.match(await kvcli("kube restore --undo 1 -y"), { status: 2, stderr: /no restore 1/ });
+});
+
+test("an undo makes nothing terminating again that would take a user's later work with it", async (t, client, kvcli) => {
+  const put = (path: string, value: string) => client.put(root + path, value);
+  const terminating = { deletionTimestamp: "2030-01-01T00:00:00Z" };
+  for (const [index, [path, value, stays]] of (
+    [
+      ["configmaps/NS/newer", object("newer"), true],
+      ["configmaps/NS/restored", object("restored", [], 1), true],
+      ["configmaps/NS/survivor", object("survivor", [], 1), true],
+      ["clusterroles/NS", object("dependent", ["NS"]), true],
+      ["configmaps/NS/kube-root-ca.crt", object("by Kubernetes"), false],
+      ["configmaps/default/NS", object("elsewhere"), false],
+    ] as const
+  ).entries()) {
+    const name = `shop${index}`;
+    await put(`namespaces/${name}`, object(name));
+    for (const uid of ["restored", "survivor"]) await put(`configmaps/${name}/${uid}`, object(uid));
+    await put(`namespaces/${name}`, object(name, [], 0, terminating));
+    await client.delete(`${root}configmaps/${name}/restored`);
+    // A real rescue would wait for the deletion to stop.
+    const { revision } = await client.get("x");
+    const mark = { put: markKeyOf({ ...JOB, client }, revision), value: "" };
+    const puts = [`namespaces/${name}`, `configmaps/${name}/restored`].map((one) => ({
+      put: root + one,
+      value: object(one.replace(/.*\//, "")),
+    }));
+    await client.txn({ do: [mark, ...puts] });
+    await put(path.replace("NS", name), value.replace("NS", name));
+    const { status } = await kvcli(`kube restore --undo ${revision} -y`);
+    t.same(
+      [status, isTerminating(await storedAt(client, `namespaces/${name}`))],
+      [Number(stays), !stays],
+      path,
+    );
+  }
 });
 
 test("a rollback leaves what no update could change", async (t, client, kvcli) => {
