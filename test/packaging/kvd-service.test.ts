@@ -144,6 +144,10 @@ t.test("a node that fails comes back, but not one that an operator must look at"
   t.equal(valueFor("StartLimitIntervalSec"), "0", "systemd never gives the node up");
 });
 
+t.test("a backup that is refused for its settings waits for the timer", async (t) => {
+  t.match(textOf("kvd-backup.service"), /^RestartPreventExitStatus=2 8$/m);
+});
+
 t.test("the unit runs the daemon as its own user on its own directory", async (t) => {
   t.equal(valueFor("ExecStart"), "/usr/bin/kvd start --config /etc/kvd/kvd.yaml");
   t.equal(valueFor("User"), "kvd");
