@@ -1,4 +1,5 @@
 import { BALLOT_ZERO, nodeId, offsetSlot, ROOT_GROUP, type Slot, slot } from "../../src/core/base/ids.ts";
+import type { Batch, Operation } from "../../src/core/kv/command.ts";
 import { ChainDigest } from "../../src/core/paxos/log/digest.ts";
 import type { Membership } from "../../src/core/paxos/membership/membership.ts";
 import type { Value } from "../../src/core/paxos/value.ts";
@@ -47,15 +48,22 @@ export interface Left {
 
 /** A batch of one put: `key` becomes `text`. The same arguments give the same bytes. */
 export function putAt(at: number, key: string, text: string): LeftSlot {
+  return batchAt(at, { kind: "put", key: bytesOf(key), value: bytesOf(text), previous: false });
+}
+
+export function batchAt(
+  at: number,
+  operation: Operation,
+  more: Pick<Batch, "clusterVersion" | "bindings"> = {},
+): LeftSlot {
   const identity = {
     client: new Uint8Array(16).fill(at),
     sequence: 1,
     acknowledged: 0,
     deadlineMs: MADE_MS + 60_000,
   };
-  const put = { kind: "put", key: bytesOf(key), value: bytesOf(text), previous: false } as const;
-  const stamps = { stampMs: MADE_MS + at, wallMs: MADE_MS + at, stampBallot: BALLOT_ZERO };
-  return { value: { kind: "batch", bytes: encodeBatch(stamps, [encodeCommand(identity, put)]) } };
+  const stamps = { stampMs: MADE_MS + at, wallMs: MADE_MS + at, stampBallot: BALLOT_ZERO, ...more };
+  return { value: { kind: "batch", bytes: encodeBatch(stamps, [encodeCommand(identity, operation)]) } };
 }
 
 /** Slots 1 to `count`: each puts a key of its own, `k1` to `kN`. */

@@ -75,6 +75,7 @@ export class MigratingStore {
       ...hash,
       ...node,
       "--allow-wider-access",
+      "--no-after-loss",
       `--data-dir=${dir}/n1`,
     ]);
     this.kvd.start("n1");

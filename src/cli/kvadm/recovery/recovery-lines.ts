@@ -66,7 +66,10 @@ export function recoveryLines(recovery: Recovery): readonly TitledLine[] {
       return ["member", `${name}  ${formatEndpoint(address)}  ${role}  ${where}`];
     }),
     ...survivors.flatMap((survivor) => directoryLines(survivor, recovery)),
-    ["begins with", `${base.title}: slots below ${watermark}, ${machine.keyCount} keys`],
+    [
+      "begins with",
+      `${base.title}: slots below ${watermark}, ${machine.keyCount} keys${machine.clearings ? ", including those of an unfinished delete" : ""}`,
+    ],
     ["chosen", `up to slot ${chosen - 1}, all included`],
     ["accepted", acceptedText(chosen, end)],
     ...(lastWrite === undefined ? [] : [["last write", lastWriteText(lastWrite)] as const]),

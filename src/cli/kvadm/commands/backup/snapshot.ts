@@ -24,6 +24,7 @@ import {
   type SnapshotUsers,
   usersOfEtcd,
 } from "../../../../tools/backup/snapshot/restored-users.ts";
+import { countingKeys } from "../../../../tools/backup/snapshot/visible-keys.ts";
 import { formatFields, formatLine } from "../../../../tools/diagnosis/state-lines.ts";
 import type { EtcdStore } from "../../../../tools/migration/snapshot/etcd-store.ts";
 import { stateFromEtcd } from "../../../../tools/migration/snapshot/etcd-to-kvd.ts";
@@ -45,6 +46,16 @@ const FILE = {
     type: "string",
     describe:
       "a kvd or etcd snapshot, or a stopped etcd's member/snap/db, optionally gzip or zip; - reads stdin",
+  },
+} as const;
+
+export const AFTER_LOSS_OPTION = {
+  "after-loss": {
+    type: "boolean",
+    default: true,
+    describe:
+      "skip the revisions used after the snapshot was saved; --no-after-loss keeps an etcd snapshot's revision and history, " +
+      "which is safe only if nothing was written since",
   },
 } as const;
 
@@ -91,10 +102,7 @@ const restoreSnapshot: Command = {
       type: "boolean",
       describe: "restore into an unencrypted cluster even if the etcd snapshot has authentication enabled",
     },
-    "after-loss": {
-      type: "boolean",
-      describe: "skip revisions used after the etcd snapshot was saved; always done for kvd snapshots",
-    },
+    ...AFTER_LOSS_OPTION,
   },
   examples: [
     [
@@ -104,7 +112,7 @@ const restoreSnapshot: Command = {
     ["$0 snapshot restore kvd.snap --node-file n1.node --data-dir /var/lib/kvd/main", "the same, encrypted"],
     [
       "$0 snapshot restore etcd.db --node-file n1.node --data-dir /var/lib/kvd/main",
-      "restore etcd's data, including revisions, leases and users",
+      "restore etcd's data, including leases and users",
     ],
     [
       "$0 snapshot restore kvd.snap --single --listen 127.0.0.1:7410 --data-dir /tmp/kvd",
@@ -127,8 +135,9 @@ function verify(run: Run): Promise<Result> {
     async kvd(source) {
       refusePartial(source.manifest);
       let rows = 0;
-      for await (const some of source.rows()) rows += some.length;
-      return resultOf("snapshot_verify", source, { rows });
+      const counted = countingKeys(source, new SystemCrypto());
+      for await (const some of counted.rows()) rows += some.length;
+      return resultOf("snapshot_verify", source, { rows }, counted.keyCount());
     },
     async etcd(store) {
       demandIntact(run, store.file);
@@ -170,14 +179,22 @@ interface Content {
   readonly snapshot: SnapshotOrigin;
   /** Complete once the state's rows have been read. */
   readonly users: () => SnapshotUsers;
+  /** Complete at the same time. */
+  readonly keyCount?: () => number;
   /** These would restore the snapshot's shards. */
   readonly commands?: readonly string[];
 }
 
 function contentOfKvd({ identity }: NewNode, source: SnapshotSource): Content {
   const [{ manifest }, crypto] = [source, new SystemCrypto()];
-  const state = restoredState(source, identity.genesis, crypto);
-  return { ...collectUsers(state, manifest, crypto), snapshot: manifest, commands: shardCommands(manifest) };
+  const { keyCount, ...counted } = countingKeys(source, crypto);
+  const state = restoredState(counted, identity.genesis, crypto);
+  return {
+    ...collectUsers(state, manifest, crypto),
+    keyCount,
+    snapshot: manifest,
+    commands: shardCommands(manifest),
+  };
 }
 
 function contentOfEtcd(run: Run, node: NewNode, store: EtcdStore): Content {
@@ -225,7 +242,8 @@ async function createNode(run: Run, node: NewNode, content: Content): Promise<Re
   });
   const access = changed ? accessReport(run, node, users()) : undefined;
   if (access?.warning) warn(run, access.warning);
-  const { keyCount, revision, mustSkip } = initialState.mark.machine;
+  const { revision, mustSkip } = initialState.mark.machine;
+  const keyCount = content.keyCount?.() ?? initialState.mark.machine.keyCount;
   const advice = [
     "all keys are in the root group; once the cluster is running, shard them again:",
     ...commands,
@@ -242,7 +260,7 @@ async function createNode(run: Run, node: NewNode, content: Content): Promise<Re
   };
   const why = mustSkip
     ? "skipping all revisions that the lost cluster used"
-    : "the snapshot's revision; if clients have seen later ones, restore with --after-loss";
+    : "the snapshot's revision; if clients have seen later ones, restore without --no-after-loss";
   const text =
     `${directory}: node ${name} of the new cluster ${json.cluster_id.slice(0, 16)}, ${keyCount} keys; ` +
     `revisions continue above ${revision}, ${why}\n` +
@@ -274,7 +292,12 @@ function reading<Value>(
   });
 }
 
-function resultOf(kind: string, source: SnapshotSource, more: Readonly<Record<string, number>>): Result {
+function resultOf(
+  kind: string,
+  source: SnapshotSource,
+  more: Readonly<Record<string, number>>,
+  keyCount = source.manifest.machine.keyCount,
+): Result {
   const { manifest, format, savedMs } = source;
   const { machine, membership } = manifest;
   const members = membership.members.map(({ id, name, role, address }) => {
@@ -288,7 +311,7 @@ function resultOf(kind: string, source: SnapshotSource, more: Readonly<Record<st
     compacted: machine.compacted,
     saved_at: savedMs === undefined ? null : new Date(savedMs).toISOString(),
     cluster_time: new Date(machine.timeMs).toISOString(),
-    keys: machine.keyCount,
+    keys: keyCount,
     leases: machine.leaseCount,
     principals: shownPrincipals(machine),
     chunks: manifest.chunks,

@@ -1,7 +1,9 @@
+import { createReadStream } from "node:fs";
 import { toHex } from "../../../../core/base/bytes.ts";
 import type { Job } from "../../../../core/base/job.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { SnapshotManifest } from "../../../../node/storage/snapshot.ts";
+import { openSnapshotSource } from "../../../../node/storage/snapshots/snapshot-source.ts";
 import { withScratch } from "../../../../system/files/scratch.ts";
 import { refuseExisting, WholeFile } from "../../../../system/files/whole-file.ts";
 import { requireEngine } from "../../../../system/io/lmdb-engine.ts";
@@ -26,6 +28,7 @@ import { hasMap, planRecovery, type RecoveryPlan } from "../../../../tools/backu
 import { openStoppedNodes, type StoppedNode } from "../../../../tools/backup/recovery/stopped-nodes.ts";
 import { joinedSnapshot } from "../../../../tools/backup/snapshot/joined-snapshot.ts";
 import { writeSnapshot } from "../../../../tools/backup/snapshot/snapshot-job.ts";
+import { countingKeys } from "../../../../tools/backup/snapshot/visible-keys.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { ExitCode } from "../../../shared/program/exit-codes.ts";
@@ -87,7 +90,7 @@ async function recover(run: Run): Promise<Result | ExitCode> {
     const { recovery, manifest } = await runJob(run, "nothing was written", (job) =>
       writeBestPath(plan, file, recovering(run, job)),
     );
-    return resultOf(recovery, { file, manifest });
+    return resultOf(recovery, await writtenOf(file, manifest));
   } catch (error) {
     throw contradictionOf(error, survivors);
   } finally {
@@ -114,7 +117,7 @@ function recoverSharded(
       await writeSnapshot(joined, await WholeFile.create(file, run.args.flag("force")), job);
       for (const gap of groups.parts.cover.gaps)
         warn(run, `the snapshot lacks ${showScope(gap)}, which could not be found in these directories`);
-      return resultOf(groups.home, { file, manifest: joined.manifest }, groups);
+      return resultOf(groups.home, await writtenOf(file, joined.manifest), groups);
     }),
   );
 }
@@ -127,11 +130,22 @@ function recovering({ args, terminal }: Run, job: Job): Recovering {
   return { ...job, mayReplace: args.flag("force"), fatal };
 }
 
-function resultOf(
-  recovery: Recovery,
-  written: { readonly file: string; readonly manifest: SnapshotManifest } | undefined,
-  groups?: RecoveredGroups,
-): Result {
+interface Written {
+  readonly file: string;
+  readonly manifest: SnapshotManifest;
+  readonly keyCount: number;
+}
+
+async function writtenOf(file: string, manifest: SnapshotManifest): Promise<Written> {
+  const { keyCount, clearings } = manifest.machine;
+  if (clearings === undefined) return { file, manifest, keyCount };
+  const crypto = new SystemCrypto();
+  const counted = countingKeys(await openSnapshotSource(crypto, createReadStream(file)), crypto);
+  for await (const _ of counted.rows());
+  return { file, manifest, keyCount: counted.keyCount() };
+}
+
+function resultOf(recovery: Recovery, written: Written | undefined, groups?: RecoveredGroups): Result {
   const json = {
     dry_run: written === undefined,
     ...recoveryFields(recovery),
@@ -139,8 +153,8 @@ function resultOf(
   };
   const text = titledText([...recoveryLines(recovery), ...(groups === undefined ? [] : groupLines(groups))]);
   if (written === undefined) return { kind: "recovery", json, text };
-  const { file, manifest } = written;
-  const { keyCount, revision } = manifest.machine;
+  const { file, manifest, keyCount } = written;
+  const { revision } = manifest.machine;
   const next =
     `${file}: ${formatBytes(manifest.bytes)}, ${keyCount} keys at revision ${revision}; create a new cluster from it ` +
     "with 'kvadm snapshot restore', and never start a node of the old one again\n";

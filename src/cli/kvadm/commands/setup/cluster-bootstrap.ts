@@ -35,7 +35,7 @@ import { runningEndpoint } from "../../members/running-endpoint.ts";
 import { ADMIN_KEY_OPTION } from "../../recovery/restored-access.ts";
 import { authorityOf, certifiedHost, furtherHostsOf } from "../../secrets/certificate-options.ts";
 import { failIfSecretLost, refuseDiscardedSecret } from "../../secrets/printed-secret.ts";
-import { restoreNode } from "../backup/snapshot.ts";
+import { AFTER_LOSS_OPTION, restoreNode } from "../backup/snapshot.ts";
 
 const SECRET = "kvd-admin";
 
@@ -55,6 +55,7 @@ export const bootstrapCommand: Command = {
     snapshot: { type: "string", describe: "restore this kvd or etcd snapshot; - reads stdin" },
     ...ADMIN_KEY_OPTION,
     ...ETCD_FILE_OPTIONS,
+    ...AFTER_LOSS_OPTION,
     secret: { type: "string", describe: `the name of the printed Secret; or KVD_ADMIN_SECRET [${SECRET}]` },
   },
   examples: [

@@ -74,21 +74,24 @@ t.test("a key beyond the limit is named, and only shortens the history once it i
   });
 });
 
-t.test("the revision stays, even above the last row, unless the cluster was lost", async (t) => {
-  const file = await snapshotOf({
-    meta: [newRow(Buffer.from("scheduledCompactRev"), revisionKey(9))],
-    key: [put(2, "a")],
-  });
-  t.match(await run("restore", file), {
-    status: 0,
-    stdout: /1 keys; revisions continue above 9,/,
-    made: "node",
-  });
-  t.match(await run("restore", file, "--after-loss"), {
-    status: 0,
-    stdout: /above 1000009, skipping all revisions/,
-  });
-});
+t.test(
+  "a restore skips later revisions, and on request keeps the revision, even above the last row",
+  async (t) => {
+    const file = await snapshotOf({
+      meta: [newRow(Buffer.from("scheduledCompactRev"), revisionKey(9))],
+      key: [put(2, "a")],
+    });
+    t.match(await run("restore", file, "--no-after-loss"), {
+      status: 0,
+      stdout: /1 keys; revisions continue above 9,/,
+      made: "node",
+    });
+    t.match(await run("restore", file), {
+      status: 0,
+      stdout: /above 1000009, skipping all revisions/,
+    });
+  },
+);
 
 t.test("a key whose lease is missing stays, with a note", async (t) => {
   const file = await snapshotOf({ meta: [], key: [put(2, "a", 7n)] });

@@ -3,7 +3,9 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } 
 import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
+import { CLUSTER_LATEST } from "../../../../../src/core/base/cluster-version.ts";
 import { nodeId, ROOT_GROUP, slot } from "../../../../../src/core/base/ids.ts";
+import { encodeBindings } from "../../../../../src/core/kv/exactly-once/bindings.ts";
 import { without } from "../../../../../src/core/paxos/membership/membership-step.ts";
 import { openDataDirectory } from "../../../../../src/node/storage/data-directory.ts";
 import {
@@ -24,6 +26,7 @@ import { runWith } from "../../../../framework/processes/run-at.ts";
 import { tempDirectory } from "../../../../framework/scope.ts";
 import { bytesOf, crypto, deps } from "../../../../framework/storage/storage-fixture.ts";
 import {
+  batchAt,
   genesisOf,
   type Left,
   MADE_MS,
@@ -402,4 +405,20 @@ t.test("damage in the scratch directory is blamed on this disk, and leaves no fi
   t.capture(SnapshotDirectory.prototype, "chunk", () => undefined);
   t.match(await recovered(path), { status: 9, stderr: /scratch directory was damaged .*: check this disk/ });
   t.strictSame([contentsOf(path), readdirSync(dir)], before);
+});
+
+t.test("the keys that an unfinished range delete has yet to remove are not counted", async (t) => {
+  const range = { start: bytesOf("k1"), end: bytesOf("k5"), scope: undefined };
+  const deletion = batchAt(
+    6,
+    { kind: "clear-range", ...range, limit: 0, stepKeys: 1 },
+    { clusterVersion: CLUSTER_LATEST, bindings: encodeBindings([{ principal: "", hash: "h".repeat(32) }]) },
+  );
+  const path = await left({ node: 1, slots: [...puts(5), deletion], learned: 7 });
+  const file = join(dir, "deleting.snap");
+  const keysBy = async (...words: string[]) => JSON.parse((await kvadm(...words, "-o", "json")).stdout).keys;
+  t.equal(await keysBy("recover", path, "--out", file, "--unsafe"), 1);
+  t.equal(await keysBy("snapshot", "inspect", file), 4, "the file still has them");
+  t.equal(await keysBy("snapshot", "verify", file), 1);
+  t.equal(await keysBy("snapshot", "restore", file, "--single", "--data-dir", join(dir, "deleting")), 1);
 });
