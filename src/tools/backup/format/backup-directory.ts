@@ -14,6 +14,7 @@ import {
   isGenerationName,
   type Series,
   seriesOf,
+  splitAtRewinds,
 } from "./series.ts";
 import { committedCount, isClaim } from "./upload-markers.ts";
 
@@ -48,11 +49,11 @@ export class BackupDirectory {
     this.removed = this.series.flatMap(({ removed }) => removed);
   }
 
-  /** Like the constructor, but throws if the directory has no backup. */
+  /** The directory as a restore sees it. Throws if it has no backup. */
   static existing(path: string, disk?: ReadableDisk): BackupDirectory {
     refuseUrl(path);
     const directory = new BackupDirectory(path, disk);
-    if (directory.generations.length > 0) return directory;
+    if (directory.generations.length > 0) return directory.byHistory();
     const message = `'${path}' has no backup: specify what was passed to kvadm backup run as --to or --remote`;
     throw new ProgramError(message, { reason: "unhealthy", code: "not_a_backup" });
   }
@@ -71,8 +72,25 @@ export class BackupDirectory {
     return new BackupDirectory(this.path, this.#disk, series === undefined ? [] : [series]);
   }
 
-  /** The current listing, if a running backup has pruned files of this one. A remote is listed only once. */
-  afterPruning(): BackupDirectory | undefined {
+  /** A view in which each series has one history. A job needs its whole series instead, to prune it. */
+  byHistory(): BackupDirectory {
+    return new BackupDirectory(this.path, this.#disk, oldestFirst(this.series.flatMap(splitAtRewinds)));
+  }
+
+  /** Repeats a read that finds damage with a new listing, for as long as a running backup prunes files of the last one. */
+  async despitePruning<Found extends { readonly damages: readonly BackupDamage[] }>(
+    read: (directory: BackupDirectory) => Promise<Found>,
+  ): Promise<Found & { readonly directory: BackupDirectory }> {
+    const found = await read(this).catch(asDamage);
+    const isDamaged = found instanceof BackupDamage || found.damages.length > 0;
+    const current = isDamaged ? this.#afterPruning() : undefined;
+    if (current !== undefined) return current.despitePruning(read);
+    if (found instanceof BackupDamage) throw found;
+    return { ...found, directory: this };
+  }
+
+  /** The current listing, if files of this one were pruned. A remote is listed only once. */
+  #afterPruning(): BackupDirectory | undefined {
     if (this.isRemote) return undefined;
     const current = BackupDirectory.existing(this.path, this.#disk);
     const counts = new Map(current.generations.map(({ name, count }) => [name, count]));
@@ -164,7 +182,8 @@ export class BackupDirectory {
   #readGenerations(): readonly Generation[] {
     const names = listed(this.#disk, this.path).filter(isGenerationName);
     return names.flatMap((name) => {
-      const found = listed(this.#disk, join(this.path, name));
+      const found = this.#filesOf(name);
+      if (found === undefined) return [];
       const count = found.some(isClaim) ? this.#uploadedCount(name, found) : undefined;
       if (count !== undefined && count < COPY_RECORDS) return [];
       const files = count === undefined ? found : found.filter((file) => indexOf(file) < count);
@@ -173,6 +192,16 @@ export class BackupDirectory {
         return record instanceof BackupDamage ? undefined : record;
       });
     });
+  }
+
+  /** Undefined if the generation was pruned since the directory was listed. */
+  #filesOf(generation: string): readonly string[] | undefined {
+    try {
+      return listed(this.#disk, join(this.path, generation));
+    } catch (error) {
+      if (listed(this.#disk, this.path).includes(generation)) throw error;
+      return undefined;
+    }
   }
 
   /** After the last commit, an incomplete file belongs to an upload in progress, and is not damage. */

@@ -1,6 +1,6 @@
 // Each job numbers its generations from 1, so numbers order only the generations of one job: a series. An off-site copy
 // may hold several. A full backup lists the generations that its job had, and these lists tell the series apart.
-import { type BackupRecord, continues } from "./backup-record.ts";
+import { type BackupRecord, continues, markOf } from "./backup-record.ts";
 import { committedCount, isClaim } from "./upload-markers.ts";
 
 const GENERATION = /^(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
@@ -83,6 +83,31 @@ export function seriesOf(generations: readonly Generation[]): readonly Series[] 
   }
   const present = new Set(generations.map(({ name }) => name));
   return groups.map(([newest, ...older]) => completed(newest, older, present));
+}
+
+/** Splits a series wherever its job went on to back up a cluster that was recreated or rolled back. Oldest first. */
+export function splitAtRewinds({ generations, removed }: Series): readonly Series[] {
+  const parts: Series[] = [];
+  for (const generation of generations) {
+    const { first, last } = generation;
+    const end = parts.at(-1)?.last;
+    const part = first && end && isRewound(end, first) ? undefined : parts.pop();
+    parts.push({
+      generations: [...(part?.generations ?? []), generation],
+      newest: generation,
+      removed: part?.removed ?? (parts.length === 0 ? removed : []),
+      first: part?.first ?? first,
+      last: last ?? part?.last,
+    });
+  }
+  return parts;
+}
+
+/** After a gap, a backup sets a new mark. In the same history, that follows every earlier one. */
+function isRewound(before: BackupRecord, next: BackupRecord): boolean {
+  if (before.side === undefined || next.side === undefined || continues(before, next)) return false;
+  const [end, start] = [markOf(before), markOf(next)];
+  return start.id <= end.id || start.revision < end.revision;
 }
 
 /** Whether the job that wrote `later`, which is sorted newest first, wrote this generation before them. */

@@ -93,7 +93,6 @@ function planOf(
     onNote(
       `no changes follow the full backup ${full.folder}, so writes made while it was taken may be missing`,
     );
-  // After all disks were lost, a scheduled run may have backed up the empty replacement cluster.
   if (atMs === undefined && full.after_gap === true && full.folder !== directory.generations[0]?.name)
     onNote(
       `the latest restore point follows a gap, because ${full.reason}; kvadm backup ls shows earlier ones`,

@@ -8,7 +8,7 @@ import type { InitialIdentity } from "../../../node/storage/format/identity-reco
 import { restoredState } from "../../../node/storage/state/initial-state.ts";
 import { withScratch } from "../../../system/files/scratch.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
-import { asDamage, BackupDamage, type BackupDirectory } from "../format/backup-directory.ts";
+import { asDamage, BackupDamage } from "../format/backup-directory.ts";
 import type { BackupRecord } from "../format/backup-record.ts";
 import { continues } from "../format/backup-record.ts";
 import type { Reading } from "../format/file-content.ts";
@@ -30,19 +30,13 @@ interface Verdict {
 }
 
 /** Verifies a backup, and returns the listing that the verdict is about. Files that are pruned meanwhile are not damage. */
-export async function verifyDirectory(
+export function verifyDirectory(
   reading: Reading,
   restores: boolean,
 ): Promise<Verdict & Pick<Reading, "directory">> {
-  const verify = async (directory: BackupDirectory) => ({
-    ...(await withScratch(undefined, (scratch) =>
-      new Verification({ ...reading, directory, scratch }, restores).run(),
-    )),
-    directory,
-  });
-  const verdict = await verify(reading.directory);
-  const current = verdict.damages.length > 0 && reading.directory.afterPruning();
-  return current ? verify(current) : verdict;
+  return reading.directory.despitePruning((directory) =>
+    withScratch(undefined, (scratch) => new Verification({ ...reading, directory, scratch }, restores).run()),
+  );
 }
 
 /** A state, with the records from which it was built. */

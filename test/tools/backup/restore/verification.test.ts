@@ -1,5 +1,6 @@
 import t from "tap";
 import { Volume } from "../../../../src/lab/disk/volume.ts";
+import { contentsOf } from "../../../../src/tools/backup/restore/contents.ts";
 import { verifyDirectory } from "../../../../src/tools/backup/restore/verification.ts";
 import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
 import { Cycles } from "../../../../src/tools/backup/run/cycles.ts";
@@ -33,6 +34,9 @@ t.test("a generation that is pruned during a verification is not reported as dam
   await backUp();
   t.notOk(disk.exists(`/backup/${listed.generations[0]?.name}`), "the oldest generation is gone");
   t.same(await damagedIn(listed), []);
+
+  const { damages, chains } = await listed.despitePruning(async (directory) => contentsOf(directory));
+  t.same([damages, chains.length], [[], writer.read().generations.length], "nor by a listing");
 
   const lost = listed.pathOf(listed.generations.at(-1)!.first!);
   disk.remove(lost);

@@ -39,10 +39,12 @@ async function changes(run: Run): Promise<Result> {
     untilMs: timeOption(args, "until")?.getTime() ?? Number.POSITIVE_INFINITY,
   };
   const identities = await identitiesOf(run);
-  const { tallies, contents } = await readBackup(run, async (directory, job) => ({
-    tallies: await talliesOf({ directory, identities, job }, filter),
-    contents: contentsOf(directory),
-  }));
+  const { tallies, ...contents } = await readBackup(run, (listed, job) =>
+    listed.despitePruning(async (directory) => ({
+      tallies: await talliesOf({ directory, identities, job }, filter),
+      ...contentsOf(directory),
+    })),
+  );
   const authors = tallies.map(({ change, count, author, firstMs, lastMs }) => {
     const [first, last] = [new Date(firstMs).toISOString(), new Date(lastMs).toISOString()];
     return { change, count, author: author ?? null, first, last };

@@ -47,7 +47,7 @@ const listBackup: Command = {
     "No decryption key is needed. If several jobs wrote the generations, it shows which history a restore uses, and exits with code 7 if that is ambiguous.",
   positionals: BACKUP_POSITIONAL,
   examples: [["$0 backup ls /srv/kvd-backup", "exit with code 7 if a file is missing or truncated"]],
-  run: (run) => readBackup(run, async (directory) => list(run, directory)),
+  run: (run) => readBackup(run, (directory) => list(run, directory)),
 };
 
 const verifyBackup: Command = {
@@ -101,8 +101,10 @@ export const backupCommand: Command = {
   commands: [runBackup, backupStatus, listBackup, backupChanges, verifyBackup, restoreBackup, retireBackup],
 };
 
-function list(run: Run, directory: BackupDirectory): Result {
-  const { chains, spans, uncertainties, damages } = contentsOf(directory);
+async function list(run: Run, listed: BackupDirectory): Promise<Result> {
+  const { chains, spans, uncertainties, damages, directory } = await listed.despitePruning(async (one) =>
+    contentsOf(one),
+  );
   const generations = chains.map(({ full, last }) => {
     return {
       folder: full.folder,

@@ -86,21 +86,31 @@ kvcliRestoreCases(t, fixture);
 encryptionCases(t, fixture);
 
 // This comes last, because it replaces the cluster.
-t.test("a cluster that was recreated with the same ID gets a full backup", async (t) => {
-  await backup("run --to @/anew");
-  const { revision } = await client.get("start");
-  const { dir } = present(cluster.list()[0], "n1");
-  await cluster.kill("n1");
-  fs.rmSync(dir, { recursive: true });
-  const init = wordsOf(`init --cluster @/nodes/cluster.yaml --node n1 --data-dir ${dir}`);
-  execFileSync(process.execPath, [join(REPOSITORY, "bin", "kvd"), ...init]);
-  cluster.start("n1");
-  const fresh = await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 });
-  t.teardown(() => fresh.close());
-  await fresh.put("only", "this");
-  await fresh.advanceRevision(revision);
-  t.match(await backup("run --to @/anew"), { status: 0, stderr: /gap, because .* recreated/ });
-  t.strictSame((await restored("@/anew")).keys, { only: "this" });
-  t.match(await backup("restore @/anew --out @/out.snap --force"), { stderr: /follows a gap.*recreated/ });
-  t.match(await json("verify @/anew"), { spans: { length: 2 }, damaged: { length: 0 } });
-});
+t.test(
+  "a cluster that was recreated with the same ID gets a full backup, and a restore asks which to use",
+  async (t) => {
+    await backup("run --to @/anew");
+    const { revision } = await client.get("start");
+    const { dir } = present(cluster.list()[0], "n1");
+    await cluster.kill("n1");
+    fs.rmSync(dir, { recursive: true });
+    const init = wordsOf(`init --cluster @/nodes/cluster.yaml --node n1 --data-dir ${dir}`);
+    execFileSync(process.execPath, [join(REPOSITORY, "bin", "kvd"), ...init]);
+    cluster.start("n1");
+    const fresh = await openClient({ endpoints: cluster.addresses(), timeoutMs: 60_000 });
+    t.teardown(() => fresh.close());
+    await fresh.put("only", "this");
+    await fresh.advanceRevision(revision);
+    t.match(await backup("run --to @/anew"), { status: 0, stderr: /gap, because .* recreated/ });
+    t.match(await backup("run --to @/anew --full-every 1ms"), { status: 0 });
+    t.match(await backup("restore @/anew --out @/out.snap --force"), {
+      status: 5,
+      stderr: /diverged:.* 000001-.* 000003-.*--folder/s,
+    });
+    const { histories, ...verdict } = await json("verify @/anew");
+    t.match(verdict, { spans: { length: 2 }, damaged: { length: 0 } });
+    const [old, recreated] = histories.map((one: Record<string, string[]>) => one["folders"]?.at(-1));
+    t.strictSame((await restored(`@/anew --folder ${recreated}`)).keys, { only: "this" });
+    t.has((await restored(`@/anew --folder ${old}`)).keys, { start: "" });
+  },
+);
