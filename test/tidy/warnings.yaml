@@ -124,6 +124,8 @@ tools/backup/remote/uploader.ts:
 tools/backup/restore/eras.ts:
   was once set back: only one generation's clock showed that time; an ambiguous time is refused
   was down around: no write has that time, so the state before it is restored
+tools/backup/remote/generation-upload.ts:
+  uploaded again: the remote is repaired
 tools/backup/restore/history-choice.ts:
   has several histories: it uses the successor of the others; rivals are refused
 tools/backup/restore/reduced-principals.ts:

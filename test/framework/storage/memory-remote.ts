@@ -1,5 +1,6 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { equalBytes } from "../../../src/core/base/bytes.ts";
 import { type Listing, type Remote, RemoteRefusal } from "../../../src/tools/backup/remote/remote.ts";
 
 /** A remote whose uploads are not atomic, and which handles each batch in reverse order. */
@@ -42,6 +43,13 @@ export class MemoryRemote implements Remote {
   async find(paths: readonly string[]): Promise<Listing> {
     this.listed += paths.length;
     return new Map(this.#existing(paths).map(([path, bytes]) => [path, bytes.length]));
+  }
+
+  async differing(paths: readonly string[]): Promise<readonly string[]> {
+    await this.probe(paths);
+    return this.#existing(paths).flatMap(([path, bytes]) =>
+      equalBytes(bytes, this.#readLocal(path)) ? [] : path,
+    );
   }
 
   async upload(paths: readonly string[]): Promise<void> {

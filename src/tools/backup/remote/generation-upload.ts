@@ -2,6 +2,7 @@
 // generation, and writes to it only if a listing then shows no other claim: of two jobs that race, at least one sees the
 // other. It uploads files in batches, and ends each with a commit. Readers ignore incomplete files after the last commit.
 // A commit's name identifies its job and its last record, which exposes a directory that was copied or rolled back.
+import { basename } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { Job } from "../../../core/base/job.ts";
 import { localError, ProgramError } from "../../../core/base/program-error.ts";
@@ -69,6 +70,17 @@ export class GenerationUpload {
     const found = listing.size > 0 ? listing : await this.#claim();
     if (!(await this.isOwn(found))) throw new GenerationTaken(this.#context.remote, this.#generation.name);
     await this.#send(0, found);
+  }
+
+  /** Uploads those listed files again whose content has changed on the remote. Rejects with BackupDamage if the local one has. */
+  async repair(listing: Listing): Promise<void> {
+    const { remote, local, job } = this.#context;
+    const paths = [...listing.keys()].filter((file) => indexOf(file) >= 0).map((file) => this.#pathOf(file));
+    const damaged = await remote.differing(paths, job.signal);
+    if (damaged.length === 0) return;
+    for (const path of damaged) await local.check(this.#record(indexOf(basename(path))), job.signal);
+    await remote.upload(damaged, job.signal);
+    job.onNote(`${damaged.join(", ")} was damaged on '${remote.name}', and has been uploaded again`);
   }
 
   /** Appends without a listing. Returns false unless the remote still ends with this job's commit of `count` records. */

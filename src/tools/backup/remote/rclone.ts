@@ -44,6 +44,8 @@ const COPY = [
 ];
 // Readers verify each file's SHA-256 themselves, and ignore its modification time.
 const DOWNLOAD = [...COPY, "--ignore-checksum", "--local-no-set-modtime", ALIAS, "LOCAL"];
+// A provider's checksum dates from the upload, so only the bytes show later damage.
+const COMPARE = ["check", "--download", "--combined=-", "--buffer-size=0", "LOCAL", ALIAS];
 /** Statistics for the watchdog and the progress bar, at a level that is logged. */
 const PROGRESS = ["--stats=250ms", "--stats-log-level=ERROR", "--stats-one-line"];
 /** rclone's default number of concurrent lookups. */
@@ -116,6 +118,14 @@ export class Rclone implements Remote {
 
   async find(paths: readonly string[], signal: AbortSignal): Promise<Listing> {
     return this.#listing(await this.#run({ words: [...LIST, ALIAS], paths }, signal), "");
+  }
+
+  async differing(paths: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
+    const local = present(this.#source, "a comparison has a source");
+    const outcome = await this.#run({ words: COMPARE, paths, local }, signal);
+    const differing = outcome.stdout.match(/(?<=^\* ).+$/gm) ?? [];
+    if (differing.length === 0) this.#check("download from", outcome);
+    return differing;
   }
 
   async upload(paths: readonly string[], signal: AbortSignal): Promise<void> {

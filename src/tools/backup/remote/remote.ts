@@ -32,6 +32,8 @@ export interface Remote {
   probe(paths: readonly string[], signal: AbortSignal): Promise<void>;
   /** Looks up single files, at a cost that does not depend on how many others there are. */
   find(paths: readonly string[], signal: AbortSignal): Promise<Listing>;
+  /** Downloads files without storing them, and returns those that differ from the backup directory's. */
+  differing(paths: readonly string[], signal: AbortSignal): Promise<readonly string[]>;
   /** Copies files from the backup directory, and replaces any that exist. */
   upload(paths: readonly string[], signal: AbortSignal): Promise<void>;
   /** Creates an empty file. */

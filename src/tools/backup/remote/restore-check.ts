@@ -1,5 +1,6 @@
 // Successful uploads do not prove that a restore would work: another cluster may use the same path, or the files may be
-// unreadable. So a job takes the first steps of a restore whenever the set of generations changes, and every few hours.
+// damaged or unreadable. So whenever the set of generations changes, and every few hours, a job compares its newest generation
+// with the remote's, and takes the first steps of a restore.
 import type { Obstacle } from "../../../core/kv/watched-backups.ts";
 import { BackupDirectory } from "../format/backup-directory.ts";
 import { isSameHistory, newestOf } from "../format/histories.ts";
@@ -7,7 +8,7 @@ import { type Generation, generationOf, type Series } from "../format/series.ts"
 import { checkedName, SYNCED } from "../format/upload-markers.ts";
 import { setAsideCommand, showSeries, unreadableRivals } from "../restore/history-choice.ts";
 import { checkGeneration } from "./generation-check.ts";
-import type { Uploading } from "./generation-upload.ts";
+import { GenerationUpload, type Uploading } from "./generation-upload.ts";
 import { byGeneration, type Listing, RemoteRefusal } from "./remote.ts";
 import { withRemoteDisk } from "./remote-backup.ts";
 
@@ -18,7 +19,7 @@ export interface RestoreProblem {
   readonly message: string;
 }
 
-/** What would stop a restore of this job's history. `listing` has its newest generation's markers. Rejects in an outage. */
+/** What would stop a restore of this job's history. `listing` has its newest generation before this upload. Rejects in an outage. */
 export async function checkRestore(
   uploading: Uploading,
   newest: Generation,
@@ -30,9 +31,10 @@ export async function checkRestore(
   try {
     const names = await remote.generations(job.signal);
     if (listing.has(markerOf(names))) return undefined;
+    await new GenerationUpload(uploading, newest).repair(listing);
     const generations = byGeneration(await remote.list(undefined, job.signal));
     const { directory, problem } = await withRemoteDisk({ remote, generations, job }, async (disk) => {
-      const directory = new BackupDirectory(remote.name, disk);
+      const directory = new BackupDirectory(remote.name, disk).byHistory();
       const problem = problemIn(directory, newest.name, uploading);
       const latest = directory.series.at(-1)?.newest;
       if (problem === undefined && latest?.first !== undefined)

@@ -397,3 +397,29 @@ t.test("a job reports a missing file in another job's newer generation", async (
   await job.upload();
   t.same(job.reported.slice(-2), [own.until_ms, OBSTACLE_MS.unreadable]);
 });
+
+t.test(
+  "a file whose content has changed on the remote is uploaded again, unless the local one has",
+  async (t) => {
+    const files: Files = new Map();
+    const job = await newJob(files);
+    const { folder: generation, until_ms } = await job.cycle();
+    const flipped = (bytes: Uint8Array | undefined) =>
+      Uint8Array.from(bytes ?? [], (byte, at) => byte ^ Number(at === 30));
+    const checkAgain = (): Promise<void> => {
+      for (const path of files.keys()) if (path.includes(".checked-")) files.delete(path);
+      return job.upload();
+    };
+    for (const file of ["00000000.snap", "00000000.json", "00000001.json"]) {
+      const [path, intact] = [`${generation}/${file}`, files.get(`${generation}/${file}`)];
+      files.set(path, flipped(intact));
+      await checkAgain();
+      t.same([files.get(path), job.reported.at(-1)], [intact, until_ms], file);
+    }
+    const [path, intact] = [`${generation}/00000000.snap`, files.get(`${generation}/00000000.snap`)];
+    job.disk.remove(`/backup/${path}`);
+    job.disk.overwrite(`/backup/${path}`, [flipped(intact)]);
+    await checkAgain();
+    t.same(files.get(path), intact);
+  },
+);
