@@ -112,11 +112,12 @@ class CutTrial {
   async #backUp(): Promise<void> {
     const [{ client }, clock, random] = [this.#world, this.#host, this.#random];
     const counts = new Map([...this.logs].map(([group, { length }]) => [group, length]));
-    const disk = new TrialDisk(this.volume, { wait: () => pause(clock, random.below(40)) });
+    const writer = await BackupWriter.open(PATH, new TrialDisk(this.volume));
+    // Writes continue between a cycle's reading of the clocks and its copy of the changes.
+    const addChanges = writer.addChanges.bind(writer);
+    writer.addChanges = (...given) => pause(clock, random.between(100, 250)).then(() => addChanges(...given));
     const settings = { recipients: [], fullEveryMs: random.pick([1, HOUR_MS, HOUR_MS]), keep: {} };
-    const cycle = BackupWriter.open(PATH, disk).then((writer) =>
-      new Cycles({ client, timeoutMs: 10_000, clock, job, writer, backupId: 1, settings }).next(),
-    );
+    const cycle = new Cycles({ client, timeoutMs: 10_000, clock, job, writer, backupId: 1, settings }).next();
     await this.#writeDuring(cycle);
     this.cycles.push({ untilMs: (await cycle).last.until_ms, counts });
   }
