@@ -63,5 +63,9 @@ t.test("every command, option, route and name of the released versions still exi
   const gone = new Set(RELEASED);
   t.ok(gone.size > 2300);
   for await (const line of surface()) gone.delete(line);
-  t.strictSame([...gone], []);
+  // 0.12.0 listed this header, but refused it.
+  t.strictSame(
+    [...gone],
+    ["elections", "locks"].map((queue) => `parameter POST /v1/${queue}/{name} header:Idempotency-Key`),
+  );
 });

@@ -265,7 +265,7 @@ export class Api {
         return { ...changeOf(item), previous: item.previous ? bytesIn(item.previous, "value") : undefined };
       });
       const reset = events.find(({ event }) => event === "reset");
-      const last = events.findLast((event) => event !== reset);
+      const last = events.findLast((event) => event !== reset && event.id !== undefined);
       if (last !== undefined) yield { changes, cursor: last.id };
       if (reset !== undefined) throw new ApiError(JSON.parse(reset.data ?? ""));
     }

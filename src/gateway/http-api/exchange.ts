@@ -12,6 +12,7 @@ import { type Principal, STRANGER } from "./access/access.ts";
 import { Body } from "./http/body.ts";
 import { readOptionsOf, refuseWeakChange, TIMEOUT_MS_MAX } from "./http/common-parameters.ts";
 import { refuseConditions } from "./http/entity-tags.ts";
+import { refuseEndedStream, streamsEvents } from "./http/event-stream.ts";
 import { fenceOf } from "./http/fence-header.ts";
 import { HttpError } from "./http/http-error.ts";
 import { idempotencyIdentity, REPEATABLE_MS } from "./http/idempotency.ts";
@@ -57,6 +58,7 @@ export async function exchange(found: Route, request: Request, scope: RequestSco
   // Create the context first, to detect a client that disconnects while the body is parsed.
   const context = contextOf(input, request, { ...scope, client: clientFor(route, request, scope) });
   if (route.access === "write") refuseWeakChange(input.query);
+  if (streamsEvents(route)) refuseEndedStream(input.headers);
   const plan = await route.plan(input);
   const { warning } = input.body;
   if (warning !== undefined) scope.reply.header("Kvd-Warning", warning);
@@ -252,8 +254,12 @@ function sendJson(reply: FastifyReply, value: object, pause: Body["pause"]): Fas
  * the body is complete, closing resets the connection, even if this process is killed.
  */
 function sendChunks(reply: FastifyReply, chunks: AsyncIterable<string | Uint8Array>): FastifyReply {
-  const { httpVersion, socket } = reply.request.raw;
+  const { httpVersion, socket, headers } = reply.request.raw;
   if (httpVersion === "1.0") {
+    // Over TLS, nginx takes even a reset for the normal end. But it decodes chunks, and differs from a true HTTP/1.0 client by
+    // this header of HTTP/1.1.
+    if (reply.request.protocol === "https" && headers.connection === "close")
+      reply.header("Transfer-Encoding", "chunked");
     resetOnClose(socket, true);
     // Node's own listener closes the connection.
     reply.raw.prependOnceListener("finish", () => resetOnClose(socket, false));

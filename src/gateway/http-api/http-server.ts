@@ -131,7 +131,7 @@ export class HttpServer {
       // Only a new connection can present a new certificate.
       if (this.#identities?.hasLapsed(request.socket)) reply.header("Connection", "close");
       refuseHead(request.raw);
-      refuseForeignHost(request.headers, options.openHost);
+      refuseForeignHost(request.raw, options.openHost);
       refuseForeignOrigin(request.raw);
       if (this.#stopping.signal.aborted) throw interrupted();
       if (request.is404) throw unknownRoute(routes, request);

@@ -1,8 +1,13 @@
+import { streamsEvents } from "./http/event-stream.ts";
+import { JSON_MEDIA_TYPE } from "./http/json-fields.ts";
 import type { Parameter } from "./http/parameters.ts";
-import type { Content, Route, Schema } from "./http/route.ts";
-import { PROBLEM } from "./http/schemas.ts";
+import { PROBLEM_TYPE } from "./http/problem.ts";
+import type { Content, Method, Route, Schema } from "./http/route.ts";
+import { PROBLEM, reference } from "./http/schemas.ts";
 import type { HealthOptions } from "./monitoring/health-routes.ts";
 import { allRoutes, methodsOf } from "./routes.ts";
+import { TXN_SCHEMAS } from "./v1/txn-schemas.ts";
+import { USAGE } from "./v1/usage-route.ts";
 
 /** Error responses common to all routes. */
 const REFUSALS: Readonly<Record<number, string>> = {
@@ -28,6 +33,9 @@ const CHANGED: Readonly<Record<number, string>> = {
 const FENCED: Readonly<Record<number, string>> = {
   409: `the lock in Kvd-Fence is no longer held (fenced); or ${CHANGED[409]}`,
 };
+const ENDED: Readonly<Record<number, string>> = {
+  410: "the stream of this Last-Event-ID has ended for good",
+};
 const IDEMPOTENCY =
   "makes the request idempotent: retries with this key apply the change only once, on any node";
 const FENCE =
@@ -39,7 +47,10 @@ export function openApiDocument(options: HealthOptions): Readonly<Record<string,
   for (const route of allRoutes(options).flatMap(withHistory)) {
     const path = route.path.replace("*", `{${remainderOf(route)}}`).replaceAll(/:(\w+)/g, "{$1}");
     for (const method of methodsOf(route))
-      paths[path] = { ...paths[path], [method.toLowerCase()]: operationOf(route) };
+      paths[path] = {
+        ...paths[path],
+        [method.toLowerCase()]: { operationId: idOf(method, path), ...operationOf(route, method) },
+      };
   }
   return {
     openapi: "3.1.0",
@@ -47,11 +58,13 @@ export function openApiDocument(options: HealthOptions): Readonly<Record<string,
       title: "kvd",
       version: options.version,
       description: "A replicated, strongly consistent key-value store. Any node can serve any request.",
-      license: { name: "MIT" },
+      license: { name: "MIT", identifier: "MIT" },
     },
+    // Relative to the document, which each node serves.
+    servers: [{ url: "/" }],
     paths,
     components: {
-      schemas: { Problem: PROBLEM },
+      schemas: { Problem: PROBLEM, Usage: USAGE, ...TXN_SCHEMAS },
       securitySchemes: { token: { type: "http", scheme: "bearer", description: "ID.SECRET, over TLS" } },
     },
   };
@@ -61,22 +74,32 @@ function withHistory(route: Route): readonly Route[] {
   return route.history === undefined ? [route] : [route, route.history];
 }
 
-function operationOf(route: Route): Readonly<Record<string, unknown>> {
+/** `GET /v1/leases/{id}` becomes `getV1LeasesById`. Generated clients use it as a method name. */
+function idOf(method: Method, path: string): string {
+  const words = path.replaceAll("{", "by-").match(/\w+/g) ?? ["root"];
+  return method.toLowerCase() + words.map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join("");
+}
+
+function operationOf(route: Route, method: Method): Readonly<Record<string, unknown>> {
   const { document, access, parameters } = route;
-  const replies = Object.entries(document.replies).map(([status, reply]) => [
-    status,
-    replyOf(Number(status), reply),
-  ]);
-  const refusals = {
+  const refusals: Readonly<Record<number, string>> = {
     ...REFUSALS,
     ...(access === "none" || access === "optional" ? {} : GUARDED),
     ...(access === "write" ? CHANGED : {}),
     ...(route.fence === true ? FENCED : {}),
+    ...(streamsEvents(route) ? ENDED : {}),
   };
-  const refused = Object.entries(refusals).map(([status, describe]) => {
-    const own = document.replies[Number(status)];
-    return [status, problemReply(own === undefined ? describe : `${own.describe}; or ${describe}`)];
-  });
+  const responses = Object.keys({ ...document.replies, ...refusals })
+    .map(Number)
+    .map((status) => {
+      const own = document.replies[status];
+      const description = [own?.describe, refusals[status]].filter((one) => one !== undefined).join("; or ");
+      const content = method === "HEAD" ? {} : responseContent(status, own?.content ?? {});
+      return [
+        status,
+        { description, ...(Object.keys(content).length === 0 ? {} : { content: contentOf(content) }) },
+      ];
+    });
   return {
     tags: [document.tag],
     summary: document.summary,
@@ -86,8 +109,8 @@ function operationOf(route: Route): Readonly<Record<string, unknown>> {
       ...headerParameters(route),
     ],
     ...(document.body === undefined ? {} : { requestBody: bodyOf(document.body) }),
-    responses: Object.fromEntries([...replies, ...refused]),
-    ...(access === "none" ? {} : { security: [{}, { token: [] }] }),
+    responses: Object.fromEntries(responses),
+    security: access === "none" ? [] : [{}, { token: [] }],
   };
 }
 
@@ -107,12 +130,15 @@ function pathParameters(route: Route): readonly object[] {
   });
 }
 
-function headerParameters({ document, access, fence }: Route): readonly object[] {
-  const idempotency = access === "write" ? { "Idempotency-Key": IDEMPOTENCY } : {};
+function headerParameters(route: Route): readonly object[] {
+  const { document, access, fence } = route;
+  const resumed = streamsEvents(route) ? { "Last-Event-ID": "the ID of the last event, on a reconnect" } : {};
+  const idempotency =
+    access === "write" && !document.refusesIdempotencyKey ? { "Idempotency-Key": IDEMPOTENCY } : {};
   const freshness =
     access === "read" ? { "Kvd-Min-Revision": "the minimum revision that the response must reflect" } : {};
   const fenced = fence === true ? { "Kvd-Fence": FENCE } : {};
-  return Object.entries({ ...document.headers, ...idempotency, ...freshness, ...fenced }).map(
+  return Object.entries({ ...document.headers, ...resumed, ...idempotency, ...freshness, ...fenced }).map(
     ([name, description]) => {
       return { name, in: "header", description, schema: { type: "string" } };
     },
@@ -147,17 +173,11 @@ function bodyOf({ describe, content }: Content): object {
   return { description: describe, content: contentOf(content) };
 }
 
-function replyOf(status: number, { describe, content }: Content): object {
-  if (status >= 400) return problemReply(describe);
-  return {
-    description: describe,
-    ...(Object.keys(content).length === 0 ? {} : { content: contentOf(content) }),
-  };
-}
-
-function problemReply(description: string): object {
-  const schema = { $ref: "#/components/schemas/Problem" };
-  return { description, content: { "application/problem+json": { schema } } };
+/** An error in JSON is a problem. A probe also answers in text. */
+function responseContent(status: number, content: Content["content"]): Content["content"] {
+  if (status < 400) return content;
+  const { [JSON_MEDIA_TYPE]: _, ...others } = content;
+  return { ...others, [PROBLEM_TYPE]: reference("Problem") };
 }
 
 function contentOf(content: Content["content"]): object {

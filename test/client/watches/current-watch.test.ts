@@ -34,6 +34,20 @@ for (const isSharded of [false, true])
     },
   );
 
+t.test("after its listing, a watch with now has a cursor for each change", async (t) => {
+  const { client, ended } = virtualCluster(1);
+  await ended(client.put("a/0", ""));
+  const watch = client.watch({ prefix: "a/", now: true });
+  const events = watch[Symbol.asyncIterator]();
+  await ended(events.next());
+  await ended(client.putAll(["a/1", "a/2", "a/3"].map((key) => [key, ""])));
+  for (const next of ["a/2", "a/3"]) {
+    await ended(events.next());
+    const resumed = client.watch({ prefix: "a/", cursor: watch.cursor ?? "" });
+    t.match((await ended(resumed[Symbol.asyncIterator]().next())).value, { key: Buffer.from(next) });
+  }
+});
+
 t.test("an absent key yields only the readiness signal", async (t) => {
   const { client, ended } = virtualCluster(1);
   const events = client.watch({ key: "a", now: true, progress: true })[Symbol.asyncIterator]();

@@ -169,6 +169,19 @@ t.test("a watch continues from its cursor, or says that it cannot", (t) =>
   }),
 );
 
+t.test("a heartbeat does not move the cursor of a watch", async (t) => {
+  const body = 'event: progress\nid: 7\ndata: {"revision":7}\n\n: heartbeat\n\n';
+  t.intercept(globalThis, "fetch", { value: async () => new Response(body) });
+  const watched = [];
+  for await (const one of new Api("http://127.0.0.1", undefined).watch(
+    ROOT,
+    undefined,
+    new AbortController().signal,
+  ))
+    watched.push(one);
+  t.strictSame(watched, [{ changes: [], cursor: "7" }]);
+});
+
 t.test("a plain cluster reports all members without a token", (t) =>
   withApi(async (api) => {
     t.match(await api.session(), { node: "n1", mayWrite: true });

@@ -87,12 +87,30 @@ t.test("a key's history is a path of its own, with parameters of its own", async
   t.match(await ask("GET /v1/kv/a/history?limit=1"), { status: 200, json: { key: "a", changes: [] } });
 });
 
+t.test("a write lists Idempotency-Key unless it refuses it", async (t) => {
+  const { paths } = openApiDocument(OPTIONS) as unknown as Document;
+  const { ask } = simulatedGateway(t);
+  const body = '{"ttl":"1m"}';
+  for (const path of ["/v1/locks/{name}", "/v1/elections/{name}", "/v1/leases"]) {
+    const { status } = await ask(`POST ${path.replace("{name}", "a")}`, {
+      body,
+      headers: { "idempotency-key": "k" },
+    });
+    t.equal(
+      paths[path]?.["post"]?.parameters.some(({ name }) => name === "Idempotency-Key"),
+      status < 400,
+      path,
+    );
+  }
+});
+
 t.test("the document and its page are served, and nothing comes from elsewhere", async (t) => {
   const { ask } = simulatedGateway(t);
   const { json } = await ask("GET /openapi.json");
   t.match(json, { openapi: "3.1.0", info: { title: "kvd", version: "0.0.0" } });
   const references = JSON.stringify(json).match(/#\/components\/schemas\/\w+/g) ?? [];
-  t.same([...new Set(references)], ["#/components/schemas/Problem"]);
+  for (const reference of new Set(references))
+    t.hasProp((json["components"] as { schemas: object }).schemas, reference.split("/").at(-1) ?? "");
   const page = await ask("GET /docs/");
   t.equal(page.status, 200);
   t.match(page.text, /<html/);

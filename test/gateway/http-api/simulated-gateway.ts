@@ -6,7 +6,7 @@ import { acceptAnonymous } from "../../../src/gateway/http-api/access/access.ts"
 import { HttpServer } from "../../../src/gateway/http-api/http-server.ts";
 import type { FakeNode, World } from "../../framework/simulation/fake-nodes.ts";
 import { threeNodes } from "../../framework/simulation/fake-nodes.ts";
-import { undocumentedStatus } from "./documented-status.ts";
+import { responseViolation } from "./openapi-validator.ts";
 
 export interface Asked {
   readonly body?: string | Uint8Array;
@@ -81,8 +81,12 @@ export function simulatedGateway(t: Test, authenticate: Authenticate = acceptAno
       /^application\/(?:problem\+)?json/.test(String(response.headers["content-type"])) && method !== "HEAD";
     const json = isJson ? (JSON.parse(response.body) as ReplyMetadata["json"]) : {};
     const { statusCode, headers: told, body: text, rawPayload } = response;
-    const undocumented = undocumentedStatus(method, url, statusCode);
-    if (undocumented !== undefined) t.fail(`not in the OpenAPI document: ${undocumented}`);
+    const violation = responseViolation(method, url, {
+      status: statusCode,
+      type: told["content-type"]?.toString(),
+      text,
+    });
+    if (violation !== undefined) t.fail(`violates the OpenAPI document: ${violation}`);
     return { status: statusCode, headers: told, text, bytes: rawPayload, json };
   };
   return { ask, world, nodes: world.nodes, gateway, client, faults };

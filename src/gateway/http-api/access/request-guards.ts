@@ -59,11 +59,14 @@ const LOOPBACK = /^(?:localhost|127(?:\.\d{1,3}){3}|::1)$/;
  * resolves to loopback so that the browser treats the page and this node as the same origin. `listen` is the gateway's
  * listen host; undefined if authentication is required.
  */
-export function refuseForeignHost({ host }: IncomingHttpHeaders, listen: string | undefined): void {
+export function refuseForeignHost(
+  { httpVersion, headers: { host } }: Pick<IncomingMessage, "httpVersion" | "headers">,
+  listen: string | undefined,
+): void {
   if (listen === undefined) return;
-  // HTTP/1.0 requests may lack the header, but then they do not name this host either.
-  if (host === undefined)
-    throw badRequest("the Host header is missing; it is required while http.auth is off");
+  // Browsers do not speak HTTP/1.0, and a site's name has a dot. HAProxy's health check has no Host, and nginx sends the
+  // name of its `upstream` block.
+  if (host === undefined || (httpVersion === "1.0" && /^[\w-]+$/.test(host))) return;
   const name = nameOf(host);
   if (name === listen || (name !== undefined && LOOPBACK.test(name))) return;
   const why = "no token is required here (http.auth: off)";

@@ -13,7 +13,7 @@ import { HttpError, interrupted } from "./http-error.ts";
 import { JSON_MEDIA_TYPE, preferredType } from "./json-fields.ts";
 import { jsonLine } from "./json-pieces.ts";
 import { type Problem, problemOf } from "./problem.ts";
-import type { Answer } from "./route.ts";
+import type { Answer, Route } from "./route.ts";
 
 export const EVENTS_TYPE = "text/event-stream";
 
@@ -31,10 +31,19 @@ export interface ServerEvent {
   readonly data: object;
 }
 
-/** The ID with which a client reconnects. Throws an HttpError if its stream has ended for good. */
+export function streamsEvents({ document }: Route): boolean {
+  return document.replies[200]?.content[EVENTS_TYPE] !== undefined;
+}
+
+/** The ID with which a client reconnects. */
 export function lastEventId(headers: IncomingHttpHeaders): string | undefined {
-  const id = headers["last-event-id"]?.toString() || undefined;
-  if (!id?.startsWith(ENDED)) return id;
+  return headers["last-event-id"]?.toString() || undefined;
+}
+
+/** Throws a 410 if the request reconnects to a stream that has ended for good. */
+export function refuseEndedStream(headers: IncomingHttpHeaders): void {
+  const id = lastEventId(headers);
+  if (!id?.startsWith(ENDED)) return;
   const message = "this stream has ended; read the keys again, and start a new one without Last-Event-ID";
   throw new HttpError(410, id.slice(ENDED.length, 40), message);
 }
@@ -63,15 +72,16 @@ export function resetInsteadOf(
   problem: Problem,
   headers: IncomingHttpHeaders,
 ): Answer | undefined {
-  const id = headers["last-event-id"];
-  if (!id || preferredType(headers.accept, JSON_MEDIA_TYPE, EVENTS_TYPE) !== EVENTS_TYPE) return undefined;
+  const id = lastEventId(headers);
+  if (id === undefined || preferredType(headers.accept, JSON_MEDIA_TYPE, EVENTS_TYPE) !== EVENTS_TYPE)
+    return undefined;
   if (
     problem.body["retryable"] !== true &&
     !(error instanceof KvdError && error.failure.code !== "bad_request")
   )
     return undefined;
   // By the standard, the first event of a connection clears the client's ID unless it has one.
-  const bytes = Buffer.from(resetText(problem, `${id}`));
+  const bytes = Buffer.from(resetText(problem, id));
   return {
     status: 200,
     headers: NO_STORE,

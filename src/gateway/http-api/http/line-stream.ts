@@ -1,13 +1,13 @@
 import { jsonLine } from "./json-pieces.ts";
 import { problemOf } from "./problem.ts";
 import type { Answer, Schema } from "./route.ts";
-import { object, PROBLEM } from "./schemas.ts";
+import { object, reference } from "./schemas.ts";
 
 export const LINES_TYPE = "application/x-ndjson";
 
 /** The schema of each line of a stream. */
 export function linesSchema(...lines: readonly Schema[]): Schema {
-  return { anyOf: [...lines, object({ error: PROBLEM })] };
+  return { anyOf: [...lines, object({ error: reference("Problem") })] };
 }
 
 /** Streams JSON lines. If they fail, the last line reports the error, and the connection is aborted. */

@@ -8,7 +8,7 @@ import type { Rights } from "../../../core/kv/access/rights.ts";
 import type { Body } from "./body.ts";
 import type { Parameter, Parameters } from "./parameters.ts";
 
-export type Method = "GET" | "HEAD" | "PUT" | "PATCH" | "POST" | "DELETE";
+export type Method = "GET" | "HEAD" | "PUT" | "PATCH" | "POST" | "DELETE" | "OPTIONS";
 
 /** A JSON Schema (2020-12 dialect), as used by OpenAPI 3.1. */
 export type Schema = Readonly<Record<string, unknown>>;
@@ -28,6 +28,8 @@ export interface RouteDocument {
   readonly replies: Readonly<Record<number, Content>>;
   /** Request headers that the route uses. */
   readonly headers?: Readonly<Record<string, string>>;
+  /** Set on a write that refuses `Idempotency-Key`. */
+  readonly refusesIdempotencyKey?: true;
   /** The name of `*` in the path; `key` by default. */
   readonly remainder?: string;
   /** Describes each variable part of the path: `*`, or the name after a colon. */

@@ -120,6 +120,28 @@ export function healthRoutes(options: HealthOptions): readonly Route[] {
   const withTls = [...withoutTls, CERTIFICATE_CHECK];
   const all = options.certificateFlaw === undefined ? withoutTls : withTls;
   const names = withTls.map(({ name }) => name);
+  const readyz: Route = {
+    ...common,
+    path: "/readyz",
+    parameters: [
+      { name: "verbose", kind: "flag", describe: "one line per check" },
+      { name: "exclude", kind: "choice", values: names, describe: "skips this check" },
+    ],
+    document: {
+      tag: "health",
+      summary: "Checks that this node is up, has a leader, and can serve reads on this port.",
+      replies: {
+        200: { describe: "ready", content: { "text/plain": TEXT } },
+        503: { describe: "not ready; the body lists the reasons", content: { "text/plain": TEXT } },
+      },
+    },
+    plan: ({ query }) => {
+      const isVerbose = query.flag("verbose");
+      const excluded = query.choice("exclude", names);
+      const checks = all.filter(({ name }) => name !== excluded);
+      return { touches: [], act: (context) => ready(context, { ...options, checks, isVerbose }) };
+    },
+  };
   return [
     okToStopRoute(options),
     {
@@ -143,28 +165,9 @@ export function healthRoutes(options: HealthOptions): readonly Route[] {
           ),
       }),
     },
-    {
-      ...common,
-      path: "/readyz",
-      parameters: [
-        { name: "verbose", kind: "flag", describe: "one line per check" },
-        { name: "exclude", kind: "choice", values: names, describe: "skips this check" },
-      ],
-      document: {
-        tag: "health",
-        summary: "Checks that this node is up, has a leader, and can serve reads on this port.",
-        replies: {
-          200: { describe: "ready", content: { "text/plain": TEXT } },
-          503: { describe: "not ready; the body lists the reasons", content: { "text/plain": TEXT } },
-        },
-      },
-      plan: ({ query }) => {
-        const isVerbose = query.flag("verbose");
-        const excluded = query.choice("exclude", names);
-        const checks = all.filter(({ name }) => name !== excluded);
-        return { touches: [], act: (context) => ready(context, { ...options, checks, isVerbose }) };
-      },
-    },
+    readyz,
+    // HAProxy's `option httpchk` sends these unless it is given a method.
+    ...["/", "/readyz"].map((path): Route => ({ ...readyz, method: "OPTIONS", path })),
     {
       ...common,
       path: "/version",

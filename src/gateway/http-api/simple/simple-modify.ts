@@ -11,12 +11,25 @@ import { checkedKey, checkedValue, newTtlField, touchKey } from "../http/keys.ts
 import { octetsField, utf8Text } from "../http/octets.ts";
 import type { Fields, Parameter } from "../http/parameters.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
-import { COUNT, FLAG, jsonContent, object, octets, TEXT } from "../http/schemas.ts";
+import { ANYTHING, COUNT, FLAG, jsonContent, object, octets, orNull, TEXT } from "../http/schemas.ts";
 import { requestFields } from "./request-fields.ts";
 import { ENVELOPE_BYTES } from "./simple-writes.ts";
 
 export const OPS = ["incr", "append", "prepend", "max", "min", "set-if-absent", "cas", "json-merge"] as const;
 type Op = (typeof OPS)[number];
+
+/** The operands of an op in JSON. */
+export const MODIFICATION = { ...octets("arg"), "arg?": ANYTHING, ...octets("expected"), ...octets("new") };
+/** The response to an op. */
+export const MODIFIED = object({
+  ok: FLAG,
+  ...octets("key"),
+  ...octets("old"),
+  "old?": orNull(TEXT),
+  ...octets("new"),
+  changed: FLAG,
+  revision: COUNT,
+});
 
 const FIELDS: readonly Parameter[] = [
   KEY,
@@ -53,31 +66,21 @@ export const SIMPLE_MODIFY: Route = {
         "application/json": object({
           ...octets("key"),
           "op?": { enum: OPS },
-          ...octets("arg"),
-          ...octets("expected"),
-          ...octets("new"),
+          ...MODIFICATION,
           "ttl?": TEXT,
         }),
         "application/x-www-form-urlencoded": object({
           key: TEXT,
           "op?": { enum: OPS },
           "arg?": TEXT,
+          "expected?": TEXT,
+          "new?": TEXT,
           "ttl?": TEXT,
         }),
       },
     },
     replies: {
-      200: jsonContent(
-        "success; old is null if the key did not exist",
-        object({
-          ok: FLAG,
-          ...octets("key"),
-          ...octets("old"),
-          ...octets("new"),
-          changed: FLAG,
-          revision: COUNT,
-        }),
-      ),
+      200: jsonContent("success; old is null if the key did not exist", MODIFIED),
       409: jsonContent("the value does not match the expected one, or is invalid for the op", object({})),
     },
   },

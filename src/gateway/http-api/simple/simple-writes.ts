@@ -16,6 +16,7 @@ import {
   FLAG,
   jsonContent,
   LEASE_ENDED,
+  LEASE_ID,
   list,
   object,
   octets,
@@ -27,7 +28,7 @@ const ITEM_IN = object({
   ...octets("key"),
   ...octets("value"),
   "ttl?": TEXT,
-  "lease?": COUNT,
+  "lease?": LEASE_ID,
   "keep_ttl?": FLAG,
 });
 

@@ -1,7 +1,7 @@
 import type { KeyChange, WatchEvent } from "../../../client/replies.ts";
 import { headOf, previousItem } from "../http/keys.ts";
 import { octetsField } from "../http/octets.ts";
-import { COUNT, object, octets, orNull, TEXT } from "../http/schemas.ts";
+import { COUNT, ITEM, object, octets, orNull, TEXT } from "../http/schemas.ts";
 
 /** When a change was made, and by whom. */
 export const STAMP = {
@@ -22,6 +22,8 @@ export const CHANGE = object({
   "version?": COUNT,
   "cursor?": TEXT,
   "lease?": orNull(COUNT),
+  "etcd_lease?": TEXT,
+  "previous?": orNull(ITEM),
 });
 
 export type ChangeEvent = Exclude<WatchEvent, { readonly kind: "progress" }>;

@@ -8,8 +8,16 @@ import { JsonFields } from "../http/json-fields.ts";
 import { newTtlField, touchKey } from "../http/keys.ts";
 import { octetsField, showOctets } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
-import { ANYTHING, COUNT, FLAG, jsonContent, object, octets, TEXT } from "../http/schemas.ts";
-import { askedInJson, type Modify, modificationOf, modify, OPS } from "../simple/simple-modify.ts";
+import { ANYTHING, COUNT, jsonContent, object, octets, TEXT } from "../http/schemas.ts";
+import {
+  askedInJson,
+  MODIFICATION,
+  MODIFIED,
+  type Modify,
+  modificationOf,
+  modify,
+  OPS,
+} from "../simple/simple-modify.ts";
 import { ENVELOPE_BYTES } from "../simple/simple-writes.ts";
 
 const MERGE_PATCH = "application/merge-patch+json";
@@ -30,19 +38,13 @@ export const ITEM_PATCH: Route = {
       describe: "a merge patch (RFC 7396), or an op with its arguments as for /kv/rmw, or only a ttl",
       content: {
         [MERGE_PATCH]: ANYTHING,
-        "application/json": {
-          anyOf: [
-            object({ op: { enum: OPS }, ...octets("arg"), ...octets("expected"), "ttl?": TEXT }),
-            object({ ttl: TEXT }),
-          ],
-        },
+        "application/json": object({ "op?": { enum: OPS }, ...MODIFICATION, "ttl?": TEXT }),
       },
     },
     replies: {
-      200: jsonContent(
-        "done",
-        object({ ...octets("key"), ...octets("old"), ...octets("new"), "changed?": FLAG, revision: COUNT }),
-      ),
+      200: jsonContent("done", {
+        anyOf: [MODIFIED, object({ ...octets("key"), ttl_ms: COUNT, revision: COUNT })],
+      }),
       404: jsonContent("no such key; setting only a ttl requires an existing key", object({})),
       409: jsonContent("the value does not match the expected one, or is invalid for the op", object({})),
     },

@@ -51,7 +51,10 @@ export const ITEM_WRITES: readonly Route[] = [
       body: { describe: "the raw value", content: { "application/octet-stream": ANYTHING } },
       replies: {
         200: jsonContent("stored", object({ ...octets("key"), ...STORED(), "previous?": orNull(ITEM) })),
-        201: jsonContent("the key was created", object({ ...octets("key"), ...STORED() })),
+        201: jsonContent(
+          "the key was created",
+          object({ ...octets("key"), ...STORED(), "previous?": { type: "null" } }),
+        ),
         404: LEASE_ENDED,
         412: FAILED,
       },

@@ -13,7 +13,7 @@ import { badRequest, HttpError } from "../http/http-error.ts";
 import { JsonFields } from "../http/json-fields.ts";
 import { base64Text, utf8Text } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
-import { BASE64, COUNT, FLAG, jsonContent, list, object, orNull, TEXT } from "../http/schemas.ts";
+import { BASE64, COUNT, FLAG, jsonContent, LEASE_ID, list, object, orNull, TEXT } from "../http/schemas.ts";
 
 const BODY_BYTES_MAX = 4 * 1024;
 const IDS = { min: 1, max: Number.MAX_SAFE_INTEGER } as const;
@@ -70,7 +70,7 @@ export const LEASE_ROUTES: readonly Route[] = [
       summary: "Grants a lease; the cluster assigns an id if none is specified.",
       body: {
         describe: "the time to live, reset by each keep-alive",
-        content: { "application/json": object({ ttl: TEXT, "id?": COUNT }) },
+        content: { "application/json": object({ ttl: TEXT, "id?": LEASE_ID }) },
       },
       replies: {
         201: jsonContent("granted", GRANTED),

@@ -96,6 +96,7 @@ function routesOf(words: Words): readonly Route[] {
       document: {
         ...document,
         summary: words.claim,
+        refusesIdempotencyKey: true,
         body: {
           describe:
             "an existing lease, or the ttl of a new one; after the response, the caller must keep it alive",

@@ -31,49 +31,9 @@ import {
 } from "../http/keys.ts";
 import { octetsField } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
-import { COUNT, FLAG, jsonContent, LEASE_ENDED, list, object, octets, TEXT } from "../http/schemas.ts";
+import { COUNT, FLAG, jsonContent, LEASE_ENDED, list, object } from "../http/schemas.ts";
 import { askedInJson, modificationOf, OPS } from "../simple/simple-modify.ts";
-
-const RELATIONS = ["=", "!=", "<", ">"] as const;
-const STEPS = ["put", "delete", "delete-range", "get", "range", "txn", ...OPS] as const;
-
-const INTERVAL = { ...octets("prefix"), ...octets("start"), ...octets("end") };
-const COMPARE = object({
-  ...octets("key"),
-  ...INTERVAL,
-  "exists?": FLAG,
-  ...octets("value"),
-  "value?": { oneOf: [TEXT, { type: "integer" }] },
-  "version?": COUNT,
-  "revision?": COUNT,
-  "create_revision?": COUNT,
-  "lease?": COUNT,
-  "is?": { enum: RELATIONS },
-});
-const NESTED_STEPS = list(object({ op: { enum: STEPS } }));
-const STEP = object({
-  op: { enum: STEPS },
-  ...octets("key"),
-  ...octets("value"),
-  ...octets("arg"),
-  ...octets("expected"),
-  ...octets("new"),
-  "ttl?": TEXT,
-  "lease?": COUNT,
-  "keep_ttl?": FLAG,
-  "keep_value?": FLAG,
-  "keep_lease?": FLAG,
-  "prev?": FLAG,
-  ...INTERVAL,
-  "all?": FLAG,
-  "limit?": COUNT,
-  "keys_only?": FLAG,
-  "count?": FLAG,
-  "compare?": list(COMPARE),
-  "then?": NESTED_STEPS,
-  "else?": NESTED_STEPS,
-});
-const ANSWERS = list(object({ op: { enum: STEPS } }));
+import { ANSWERS, COMPARE, RELATIONS, STEP, STEPS } from "./txn-schemas.ts";
 
 /** `POST /v1/txn` and `/v1/batch`. */
 export const TXN_ROUTES: readonly Route[] = [

@@ -5,7 +5,16 @@ import { json } from "../http/answer.ts";
 import { READ_PARAMETERS } from "../http/common-parameters.ts";
 import { octetsField } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
-import { COUNT, jsonContent, list, object, octets } from "../http/schemas.ts";
+import { COUNT, jsonContent, list, object, octets, reference } from "../http/schemas.ts";
+
+export const USAGE = object({
+  ...octets("name"),
+  keys: COUNT,
+  bytes: COUNT,
+  history_values: COUNT,
+  history_bytes: COUNT,
+  children: list(reference("Usage")),
+});
 
 /** `GET /v1/usage`: the HTTP equivalent of `kvcli du`. */
 export const USAGE_ROUTE: Route = {
@@ -38,14 +47,7 @@ export const USAGE_ROUTE: Route = {
     replies: {
       200: jsonContent(
         "the totals for the prefix; its children have the same fields and are sorted by size, descending",
-        object({
-          ...octets("name"),
-          keys: COUNT,
-          bytes: COUNT,
-          history_values: COUNT,
-          history_bytes: COUNT,
-          children: list(object({})),
-        }),
+        reference("Usage"),
       ),
     },
   },

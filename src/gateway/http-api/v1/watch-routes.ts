@@ -62,7 +62,6 @@ export const WATCH_ROUTE: Route = {
   document: {
     tag: "watch",
     summary: `Reports each change once, in order: as server-sent events (Accept: ${EVENTS_TYPE}), as lines (${LINES_TYPE}), or by long polling.`,
-    headers: { "Last-Event-ID": "resumes after this event" },
     replies: {
       200: {
         describe:

@@ -3,6 +3,10 @@ import { refuseForeignHost, refuseHead } from "../../../../src/gateway/http-api/
 import { simulatedGateway } from "../simulated-gateway.ts";
 
 const head = (httpVersion: string, ...rawHeaders: string[]) => ({ httpVersion, rawHeaders });
+const naming = (host: string | undefined, httpVersion = "1.1") => ({
+  httpVersion,
+  headers: host === undefined ? {} : { host },
+});
 
 t.test("a request is of HTTP/1, and names its host once", async (t) => {
   for (const good of [head("1.1", "Host", "a"), head("1.0"), head("1.1", "X", "host", "hOST", "")])
@@ -49,8 +53,8 @@ t.test("names and addresses of loopback and of the listener are served, at any p
     "[::1]:7480",
     "kv.example:1",
   ];
-  for (const host of good) t.doesNotThrow(() => refuseForeignHost({ host }, "kv.example"), host);
-  t.doesNotThrow(() => refuseForeignHost({ host: "[fd00::1]:1" }, "fd00::1"));
+  for (const host of good) t.doesNotThrow(() => refuseForeignHost(naming(host), "kv.example"), host);
+  t.doesNotThrow(() => refuseForeignHost(naming("[fd00::1]:1"), "fd00::1"));
   for (const host of [
     "",
     "evil.example:7480",
@@ -62,17 +66,19 @@ t.test("names and addresses of loopback and of the listener are served, at any p
     "127.0.0.x",
     "10.0.0.1",
   ])
-    t.throws(() => refuseForeignHost({ host }, "127.0.0.1"), {
+    t.throws(() => refuseForeignHost(naming(host), "127.0.0.1"), {
       status: 403,
       message: `the Host ${host} is not`,
     });
 });
 
-t.test("where a name is needed, whatever has none is refused, HTTP/1.0 as well", async (t) => {
-  t.throws(() => refuseForeignHost({}, "127.0.0.1"), { status: 400, message: /Host header is missing/ });
+t.test("a proxy's own Host is served, but not that of a site which it passes on", async (t) => {
+  for (const host of [undefined, "kvd"])
+    t.doesNotThrow(() => refuseForeignHost(naming(host, "1.0"), "127.0.0.1"));
+  for (const request of [naming("evil.example", "1.0"), naming("kvd")])
+    t.throws(() => refuseForeignHost(request, "127.0.0.1"), { status: 403, message: /is not served/ });
 });
 
 t.test("where a token is needed any name will do", async (t) => {
-  t.doesNotThrow(() => refuseForeignHost({}, undefined), "HTTP/1.0");
-  t.doesNotThrow(() => refuseForeignHost({ host: "kv.example" }, undefined));
+  t.doesNotThrow(() => refuseForeignHost(naming("kv.example"), undefined));
 });

@@ -6,7 +6,7 @@ import { simulatedGateway } from "../simulated-gateway.ts";
 
 t.test("a node is ready when it answers, knows a leader and reads are served", async (t) => {
   const { ask, world } = simulatedGateway(t);
-  t.equal(healthRoutes({ version: "", node: "", address: { host: "127.0.0.1", port: 1 } }).length, 4);
+  t.equal(healthRoutes({ version: "", node: "", address: { host: "127.0.0.1", port: 1 } }).length, 6);
   t.match(await ask("GET /livez"), { status: 200, text: "ok\n" });
   t.match(await ask("GET /readyz"), { status: 200, text: "ok\n" });
   t.match(await ask("GET /readyz?verbose"), {

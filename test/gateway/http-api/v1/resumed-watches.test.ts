@@ -12,7 +12,7 @@ import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts
 
 const LAYERS = ["library", "events", "lines", "poll"] as const;
 /** `t/` is never sharded. */
-const FOLDERS = ["t/", "u/{a}/", "u/{b}/", "u/{c}/", "u/{d}/"];
+const PARENTS = ["t/", "u/{a}/", "u/{b}/", "u/{c}/", "u/{d}/"];
 const NAMES = ["1", "2", "3", "4", "5", "6", "7"];
 
 type Layer = (typeof LAYERS)[number];
@@ -24,7 +24,7 @@ interface Received {
 }
 
 type Step =
-  | { readonly kind: "put"; readonly folder: string; readonly names: readonly string[] }
+  | { readonly kind: "put"; readonly parent: string; readonly names: readonly string[] }
   | { readonly kind: "delete" }
   | { readonly kind: "shard"; readonly groups: number }
   | { readonly kind: "read"; readonly layer: Layer; readonly count: number };
@@ -34,7 +34,7 @@ const STEP = fc.oneof<fc.WeightedArbitrary<Step>[]>(
     weight: 4,
     arbitrary: fc.record({
       kind: fc.constant("put"),
-      folder: fc.constantFrom(...FOLDERS),
+      parent: fc.constantFrom(...PARENTS),
       names: fc.shuffledSubarray(NAMES, { minLength: 1 }),
     }),
   },
@@ -95,9 +95,9 @@ class Trial {
       return;
     }
     // Where it may, one revision alternates between keys that can be sharded later.
-    const folderAt = (index: number) =>
-      this.#isSharded || index % 2 === 0 ? step.folder : FOLDERS[index % 5];
-    const keys = step.names.map((name, index) => `${folderAt(index)}${name}`);
+    const parentAt = (index: number) =>
+      this.#isSharded || index % 2 === 0 ? step.parent : PARENTS[index % 5];
+    const keys = step.names.map((name, index) => `${parentAt(index)}${name}`);
     const value = `${++this.#writes}`;
     await ended(client.txn({ do: keys.map((put) => ({ put, value })) }));
     for (const key of keys) this.#note(key, value);
@@ -186,7 +186,7 @@ t.test("a watch that is cut at any event resumes in any layer without a gap or a
   // The model of the simulator cannot follow a transaction over several tags.
   t.intercept(ShardedCluster.prototype, "oracleOf", { value: () => ({ onStep() {} }) });
   const cursors: string[] = [];
-  const put = { kind: "put", folder: "u/{a}/", names: NAMES.toReversed() } as const;
+  const put = { kind: "put", parent: "u/{a}/", names: NAMES.toReversed() } as const;
   const read = { kind: "read", layer: "events", count: 2 } as const;
   const shard = (groups: number) => ({ kind: "shard", groups }) as const;
   const movesInsideRevisions = [put, read, shard(2), read, put, read, read, read, shard(3), read, shard(0)];

@@ -63,3 +63,34 @@ t.test("a watch reads a shard's earlier stay up to its release, with the previou
   t.equal(ownedShards.isBeforeArrival(key, 12, 13), false);
   t.equal(ownedShards.isBeforeArrival(key, 25, 31), true);
 });
+
+t.test(
+  "a watch may finish a revision over a whole sharded prefix only if the root group held all of it",
+  async (t) => {
+    const ownedShards = new OwnedShards(0 as GroupId, undefined);
+    ownedShards.transfer({ prefix, shards: ALL_SHARDS, isArrival: true, revision: 0, skipped: 0 }, 0);
+    for (const [revision, shards] of [
+      [10, 1n],
+      [20, 2n],
+    ] as const)
+      ownedShards.transfer({ prefix, shards, isArrival: false, revision, skipped: 0 }, 0);
+    const endOf = (from: number, skip: number) => {
+      const end = watchEnd(ownedShards, {
+        ...RANGE,
+        start: text(""),
+        end: undefined,
+        kind: "watch",
+        from,
+        skip,
+        previous: false,
+        waitMs: 0,
+      });
+      return typeof end === "number" ? end : end.code;
+    };
+    t.equal(endOf(9, 1), 10);
+    t.strictSame(
+      [endOf(9, 0), endOf(10, 1), endOf(11, 1), endOf(21, 1)],
+      ["moved", "moved", "moved", "moved"],
+    );
+  },
+);
