@@ -464,7 +464,7 @@ export class Client {
     return json<Value>(item);
   }
 
-  /** Reads one page of a range. Pages are consistent with each other only if `revision` or `at` is given. */
+  /** Reads one page of a range. Use `pages` or `scan` for further pages of the same state. */
   range(options: RangeOptions = {}): Promise<RangePage> {
     return rangePage(this.#caller, options);
   }
@@ -492,7 +492,10 @@ export class Client {
     return measureUsage(this.#caller, options);
   }
 
-  /** Iterates over all keys of a range. `limit` and `bytesMax` apply to each page. */
+  /**
+   * Iterates over all keys of a range, as they were when the first page was read. `limit` and `bytesMax` apply to each page.
+   * Throws `compacted` if that state leaves the history meanwhile, or some of the keys move to another group.
+   */
   scan(options: RangeOptions = {}): AsyncGenerator<RangeItem, void, undefined> {
     return itemsOf(this.pages(options));
   }

@@ -284,6 +284,8 @@ export interface RangeOptions extends ReadOptions, IntervalOptions, AtOptions {
   readonly keysOnly?: boolean;
   /** Reads the range as of this revision; by default the current one. */
   readonly revision?: number;
+  /** Internal: continues the list after the page that had these `pins`. */
+  readonly pins?: Revisions;
 }
 
 /** One key or a range; all keys by default. */

@@ -198,6 +198,8 @@ export interface RangePage extends Answered, FreshAnswer {
   readonly items: readonly RangeItem[];
   /** Whether more keys follow. The next page starts after the last key. */
   readonly more: boolean;
+  /** Internal: the revision at which the list reads each group; a number if no key is sharded. Absent if the caller chose it. */
+  readonly pins?: Revisions;
 }
 
 /**

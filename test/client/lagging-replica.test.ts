@@ -1,5 +1,4 @@
 import t from "tap";
-import { consistentPages } from "../../src/client/past/consistent-pages.ts";
 import type { RangePage } from "../../src/client/replies.ts";
 import { present } from "../../src/core/base/assert.ts";
 import { failureOf } from "../framework/simulation/slow-cluster.ts";
@@ -55,7 +54,7 @@ t.test("a stale list has the TTLs of its keys", async (t) => {
   const options = { ...STALE, prefix: "t/", limit: 1 };
   const lists = await fromEachReplica(async () => {
     const pages: RangePage[] = [];
-    for await (const page of consistentPages(client, options, Number.POSITIVE_INFINITY)) {
+    for await (const page of client.pages(options)) {
       pages.push(page);
       // Other requests change which replica is asked for the TTLs.
       for (const _ of pages) await client.get("other", STALE);

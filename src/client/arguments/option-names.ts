@@ -78,6 +78,7 @@ const RANGE: Names<RangeOptions> = {
   keysOnly: "flag",
   revision: true,
   at: true,
+  pins: true,
 };
 const COUNT: Names<CountOptions> = { ...READ, ...INTERVAL, revision: true, at: true };
 const USAGE: Names<UsageOptions> = {

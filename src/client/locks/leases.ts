@@ -1,6 +1,7 @@
+import { present } from "../../core/base/assert.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
-import { LEASES_PAGE_MAX } from "../../core/base/limits.ts";
-import { allKeysOf } from "../../core/calls/lease-keys.ts";
+import { LEASES_PAGE_MAX, LEASES_REPLY_MAX } from "../../core/base/limits.ts";
+import { withAllKeys } from "../../core/calls/lease-lists.ts";
 import type { Question } from "../../core/calls/question.ts";
 import { leaseOwner, mayRead, type Rights } from "../../core/kv/access/rights.ts";
 import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts";
@@ -80,21 +81,20 @@ export class Leases {
     return this.#page(options, {
       from: wholeNumber(options.from ?? 0, "from"),
       limit: options.limit ?? LEASES_PAGE_MAX,
-      keysMax: options.keys ? LEASES_PAGE_MAX : 0,
+      keysMax: options.keys ? Math.max(options.limit ?? 0, LEASES_PAGE_MAX) : 0,
     });
   }
 
   /** The lease with all its keys. */
   async one(leaseId: number, options: ReadOptions): Promise<LeaseReply> {
-    const { lease, ...answered } = await this.#find(leaseId, options, { keysMax: LEASES_PAGE_MAX });
-    if (lease === undefined) return { ...answered, lease };
-    const keys = await allKeysOf(
-      lease,
-      async (keysAfter) =>
-        (await this.#find(leaseId, options, { keysMax: LEASES_PAGE_MAX, keysAfter })).lease,
-    );
+    let last: LeaseReply | undefined;
+    const lease = await withAllKeys(async (keysAfter) => {
+      last = await this.#find(leaseId, options, { keysMax: LEASES_REPLY_MAX, ...(keysAfter && { keysAfter }) });
+      return last.lease;
+    });
     const rights = this.#rights;
-    return { ...answered, lease: { ...lease, keys: keys.filter((key) => !rights || mayRead(rights, key)) } };
+    const keys = lease?.keys.filter((key) => !rights || mayRead(rights, key)) ?? [];
+    return { ...present(last, "a lease is read once"), lease: lease && { ...lease, keys } };
   }
 
   async exists(leaseId: number, options: ReadOptions): Promise<boolean> {

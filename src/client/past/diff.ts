@@ -8,6 +8,7 @@ import { requestOptionsOf } from "../arguments/deadline.ts";
 import { misuse } from "../arguments/misuse.ts";
 import type { Share } from "../calls/sections.ts";
 import type { DiffOptions, RecordSource, Revisions } from "../options.ts";
+import type { Extent } from "../ranges/group-reader.ts";
 import { mergeByKey } from "../ranges/merge-by-key.ts";
 import type { Difference } from "../replies.ts";
 import { watchedInterval } from "../watches/watches.ts";
@@ -23,11 +24,6 @@ import {
 
 /** Whether a source record's metadata matches the stored key. Called in key order. */
 export type IsAlike = (wanted: RangeItem) => Promise<boolean>;
-
-interface Detail {
-  readonly keysOnly: boolean;
-  readonly recordsOnly?: true;
-}
 
 interface Compared {
   readonly interval: KeyInterval;
@@ -81,23 +77,17 @@ export class Diff implements AsyncIterable<Difference> {
   async *differences(keysOnly: boolean, isAlike?: IsAlike): AsyncGenerator<Difference, void, undefined> {
     const { interval, from } = this.#compared;
     if (typeof from === "function")
-      return yield* against(inOrder(from(), interval), this.#changes(0, { keysOnly: false }), isAlike);
-    for await (const change of this.#changes(from, { keysOnly }))
+      return yield* against(inOrder(from(), interval), this.#changes(0, false), isAlike);
+    for await (const change of this.#changes(from, keysOnly))
       if (change.previous !== undefined || change.record !== undefined)
         yield { ...differenceOf(change.key, change.previous, change), ...ttlOf(change) };
   }
 
-  /** Internal: the records of the later state, in key order. */
-  static async *records(diff: Diff, keysOnly: boolean): AsyncGenerator<RangeItem, void, undefined> {
-    for await (const { key, record } of diff.#changes(0, { keysOnly, recordsOnly: true }))
-      if (record !== undefined) yield { key, record };
-  }
-
   /** Yields the last change to each differing key, with its record at `since` as the previous record. */
-  async *#changes(since: Revisions, detail: Detail): AsyncGenerator<EventItem, void, undefined> {
+  async *#changes(since: Revisions, keysOnly: boolean): AsyncGenerator<EventItem, void, undefined> {
     for (const shares of this.#compared.layout) {
       const limit = Math.min(this.#options.limit ?? EVENTS_PAGE_MAX, EVENTS_PAGE_MAX);
-      const size = { limit, bytesMax: Math.ceil(EVENTS_PAGE_BYTES_MAX / shares.length), ...detail };
+      const size = { limit, bytesMax: Math.ceil(EVENTS_PAGE_BYTES_MAX / shares.length), keysOnly };
       yield* mergeByKey(shares.map((share) => this.#changesOf(share, revisionIn(since, share.group), size)));
     }
   }
@@ -105,7 +95,7 @@ export class Diff implements AsyncIterable<Difference> {
   async *#changesOf(
     share: Share,
     since: number,
-    size: Detail & { readonly limit: number; readonly bytesMax: number },
+    size: Extent,
   ): AsyncGenerator<EventItem, void, undefined> {
     const { start: first, end, ...routing } = share;
     const revision = revisionIn(this.to, share.group);

@@ -6,7 +6,7 @@ import {
   BATCH_COMMANDS_MAX,
   EVENTS_PAGE_BYTES_MAX,
   EVENTS_PAGE_MAX,
-  LEASES_PAGE_MAX,
+  LEASES_REPLY_MAX,
   RANGE_PAGE_BYTES_MAX,
   RANGE_PAGE_KEYS_MAX,
   SLOT_KEYS_MAX,
@@ -57,7 +57,7 @@ export const BOUNDS = {
   /** A page of a range. */
   pageKeys: new Bound(RANGE_PAGE_KEYS_MAX),
   pageKeyBytes: new Bound(RANGE_PAGE_BYTES_MAX),
-  pageLeases: new Bound(LEASES_PAGE_MAX),
+  pageLeases: new Bound(LEASES_REPLY_MAX),
   /** The work of all historical reads per iteration. It takes a few ms. */
   readWorkPerIteration: new Bound(4_000),
   /** The same for one read, so that others are not starved. */

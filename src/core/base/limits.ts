@@ -43,8 +43,10 @@ export const TTL_MS_MAX = 10 * 365 * 24 * 3_600_000;
 export const LEASE_KEYS_MAX = 100_000;
 /** Maximum total number of leases and keys with a TTL. All are held in memory, at about 300 bytes each. */
 export const EXPIRIES_MAX = 1_000_000;
-/** Maximum number of leases, and of attached keys, in one response. */
+/** The number of leases in a page, unless the caller wants the whole list. */
 export const LEASES_PAGE_MAX = 1000;
+/** Maximum number of leases, and of attached keys, in one reply. It also ends at `RANGE_PAGE_BYTES_MAX`. */
+export const LEASES_REPLY_MAX = LEASE_KEYS_MAX;
 /** All principals are held in memory and listed in a single response. */
 export const PRINCIPALS_MAX = 1000;
 /** Maximum total size of all grants and named roles, which are also held in memory and listed in one response. */

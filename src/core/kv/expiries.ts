@@ -172,12 +172,6 @@ export class Expiries {
     while (texts.size > 0) yield textBytes(texts.pop() as string);
   }
 
-  /** Whether any key attached to the lease satisfies the predicate. */
-  holdsAny(id: number, test: (key: Uint8Array) => boolean): boolean {
-    for (const text of this.#leases.get(id)?.keys ?? []) if (test(textBytes(text))) return true;
-    return false;
-  }
-
   /** The lowest remaining key of an expiring lease. The caller removes it before asking for the next. */
   nextEnding(id: number): Uint8Array | undefined {
     const held = this.#leases.get(id);

@@ -245,7 +245,6 @@ export class Machine {
     | "aliveLease"
     | "grantRevision"
     | "leasesFrom"
-    | "holdsAny"
     | "keysHeld"
     | "keysOf"
     | "size"

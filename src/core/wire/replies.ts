@@ -1,5 +1,5 @@
 import type protobuf from "protobufjs/minimal.js";
-import { EVENTS_PAGE_MAX, LEASES_PAGE_MAX, LOG_PAGE_SLOTS_MAX, PRINCIPALS_MAX } from "../base/limits.ts";
+import { EVENTS_PAGE_MAX, LEASES_REPLY_MAX, LOG_PAGE_SLOTS_MAX, PRINCIPALS_MAX } from "../base/limits.ts";
 import { KEY_BYTES } from "../base/seams.ts";
 import {
   failureBody,
@@ -120,7 +120,7 @@ export const REPLIES: { readonly [Kind in ReplyBody["kind"]]: Declaration<Answer
     compacted: count("revision"),
   }),
   leases: bounded(
-    LEASES_PAGE_MAX + OTHER_FIELDS_MAX.read,
+    LEASES_REPLY_MAX + OTHER_FIELDS_MAX.read,
     declared(TYPE.leasesReply, kvd.LeasesReply, {
       kind: () => "leases",
       leases: each(LEASE),

@@ -101,6 +101,8 @@ type Question =
       readonly since?: number;
       /** With `since` 0: the reply may omit times, authors and deleted keys, which saves a history lookup for each key. */
       readonly recordsOnly?: true;
+      /** With `recordsOnly`: requests an ordinary page at `revision`, also of several tags. A 0.12.0 node sends the diff. */
+      readonly pinned?: true;
       /** With `counts`: requests one page of space usage by folder instead of a single count. */
       readonly usage?: UsageQuestion;
       /** Reads the interval at this revision. Defaults to the current revision. */

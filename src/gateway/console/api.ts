@@ -1,4 +1,4 @@
-import { concatBytes, equalBytes, prefixEnd, toHex } from "../../core/base/bytes.ts";
+import { concatBytes, equalBytes, keyAfter, prefixEnd, toHex } from "../../core/base/bytes.ts";
 import { SLOT_KEYS_MAX } from "../../core/base/limits.ts";
 import { NAMESPACES, REGISTRY } from "../../tools/kube/objects/names.ts";
 import {
@@ -183,9 +183,9 @@ export class Api {
         yield [...distinct.values()];
         const last: FolderItem | undefined = entries.at(-1);
         listed = last?.key ?? listed;
-        const behind: Uint8Array | undefined = last?.isFolder === true ? prefixEnd(last.key) : undefined;
-        if (next === null || behind === undefined) path = next;
-        else path = isBefore(behind, end) ? from(behind) : null;
+        // The link in `next` keeps the state of this page, which would hide the changes that the tree has been told of since.
+        const behind: Uint8Array | undefined = last && (last.isFolder ? prefixEnd : keyAfter)(last.key);
+        path = next !== null && behind !== undefined && isBefore(behind, end) ? from(behind) : null;
       }
     }
   }

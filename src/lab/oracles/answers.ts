@@ -2,7 +2,7 @@ import { unreachable } from "../../core/base/assert.ts";
 import { CLUSTER_0_5 } from "../../core/base/cluster-version.ts";
 import type { Failure } from "../../core/base/errors.ts";
 import type { Slot } from "../../core/base/ids.ts";
-import { LEASES_PAGE_MAX } from "../../core/base/limits.ts";
+import { LEASES_REPLY_MAX } from "../../core/base/limits.ts";
 import type { RequestId } from "../../core/calls/request-id.ts";
 import { isPrincipalRow } from "../../core/kv/access/principals.ts";
 import type { Batch, Command } from "../../core/kv/command.ts";
@@ -51,7 +51,7 @@ export class Answers implements ClientListener {
   readonly compactions: Changes["compactions"];
   readonly #changes: Changes;
 
-  constructor(model: Model, bounds: StaleBounds, pageLeasesMax = LEASES_PAGE_MAX) {
+  constructor(model: Model, bounds: StaleBounds, pageLeasesMax = LEASES_REPLY_MAX) {
     this.#pageLeasesMax = pageLeasesMax;
     this.#model = model;
     this.#past = new ShownPast(model);

@@ -1,5 +1,4 @@
 import { bytesOf, intervalOf } from "../../client/arguments/key-bytes.ts";
-import { consistentPages } from "../../client/past/consistent-pages.ts";
 import { present } from "../../core/base/assert.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import type { Operation } from "../../core/kv/command.ts";
@@ -99,11 +98,7 @@ export class HotWork {
     await this.#told(worker, { kind: "range", ...intervalOf({ prefix }) }, async () => {
       const items: RangeItem[] = [];
       let revision: number | undefined;
-      for await (const page of consistentPages(
-        this.#program.client,
-        { prefix, timeoutMs },
-        Number.POSITIVE_INFINITY,
-      )) {
+      for await (const page of this.#program.client.pages({ prefix, timeoutMs })) {
         items.push(...page.items);
         revision ??= page.revision;
       }

@@ -2,7 +2,6 @@
 // known: all keys before the delete's revision, and none from then on.
 
 import type { Client } from "../../client/client.ts";
-import { consistentPages } from "../../client/past/consistent-pages.ts";
 import { unreachable } from "../../core/base/assert.ts";
 import { EVENT_ROW_BYTES_MAX } from "../../core/base/limits.ts";
 import { keyText } from "../../core/kv/key-text.ts";
@@ -156,7 +155,7 @@ export class LargeDelete {
     const at = { ...stale, prefix, ...(revision > 0 && { revision, minRevision: revision }) };
     if (isCount) return (await client.count(at)).count;
     let count = 0;
-    for await (const { items } of consistentPages(client, at, Number.POSITIVE_INFINITY))
+    for await (const { items } of client.pages(at))
       count += items.length;
     return count;
   }

@@ -8,6 +8,7 @@ import { HTTP_MUTANTS } from "./http-mutants.ts";
 import { JOURNAL_MUTANTS } from "./journal-mutants.ts";
 import { LEADING_MUTANTS } from "./leading-mutants.ts";
 import { LINK_MUTANTS } from "./link-mutants.ts";
+import { LIST_MUTANTS } from "./list-mutants.ts";
 import { LOCK_MUTANTS } from "./lock-mutants.ts";
 import { LOG_MUTANTS } from "./log-mutants.ts";
 import { LOOP_MUTANTS } from "./loop-mutants.ts";
@@ -41,6 +42,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...HTTP_MUTANTS,
   ...ETCD_API_MUTANTS,
   ...CREDENTIAL_MUTANTS,
+  ...LIST_MUTANTS,
   ...LOCK_MUTANTS,
   ...LINK_MUTANTS,
   ...TLS_MUTANTS,

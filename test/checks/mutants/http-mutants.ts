@@ -1,6 +1,4 @@
-import type { Client } from "../../../src/client/client.ts";
 import * as claims from "../../../src/client/locks/claims.ts";
-import * as consistent from "../../../src/client/past/consistent-pages.ts";
 import type { WatchEvent } from "../../../src/client/replies.ts";
 import { Watch } from "../../../src/client/watches/watch.ts";
 import * as polls from "../../../src/client/watches/watch-poll.ts";
@@ -80,24 +78,6 @@ export const HTTP_MUTANTS: readonly Mutant[] = [
         const cursor = cursorOf(watch);
         return betweenPages.get(watch) ? { marks: cursor.marks } : cursor;
       });
-    },
-  },
-  {
-    name: "list-joins-current-pages",
-    breaks:
-      "each page of a key list is read at the current revision, so the list can show half a transaction",
-    invariants: [22],
-    detectors: [SWARM],
-    apply() {
-      override(
-        consistent,
-        "consistentPages",
-        () =>
-          async function* (client, options) {
-            yield* (client as Client).pages(options);
-            return undefined;
-          },
-      );
     },
   },
 ];

@@ -1,6 +1,8 @@
 import type { FreshAnswer } from "../../../client/replies.ts";
 import { notFound } from "../../../core/base/program-error.ts";
 import { etcdLeaseId, showEtcdLeaseId } from "../../../core/kv/lease-id.ts";
+import { LEASES_REPLY_MAX } from "../../../core/base/limits.ts";
+import { allLeases } from "../../../core/calls/lease-lists.ts";
 import type { LeaseItem } from "../../../core/wire/reply-messages.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
@@ -113,18 +115,14 @@ async function revoke(run: Run): Promise<Result> {
 }
 
 async function list(run: Run): Promise<Result> {
-  const leases: LeaseItem[] = [];
   const answers: FreshAnswer[] = [];
-  await withClient(run, async (client) => {
-    for (let from = 0; ; ) {
-      const page = await client.leases({ from, ...readOptionsOf(run) });
-      leases.push(...page.leases);
+  const leases = await withClient(run, (client) =>
+    allLeases(async (from) => {
+      const page = await client.leases({ from, limit: LEASES_REPLY_MAX, ...readOptionsOf(run) });
       answers.push(page);
-      const last = page.leases.at(-1);
-      if (!page.more || last === undefined) return;
-      from = last.id + 1;
-    }
-  });
+      return page;
+    }),
+  );
   return {
     kind: "leases",
     json: {

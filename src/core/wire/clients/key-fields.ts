@@ -105,6 +105,7 @@ export function rangeBody(request: RequestOf<"range">): kvd.RangeRequest.$Proper
     compares: request.since === undefined ? null : true,
     since: request.since ?? null,
     recordsOnly: request.recordsOnly ?? null,
+    pinned: request.pinned ?? null,
     usage: request.usage === undefined ? null : encodeShape(USAGE_QUESTION, request.usage),
   };
   return { id, timeoutMs, ...page, ...consistencyBody(consistency) };
@@ -125,6 +126,7 @@ export function readRangeRequest(reader: protobuf.Reader): Request {
     ...(body.forEtcd && { forEtcd: true }),
     ...(body.compares && { since: countField(body.since, "revision") }),
     ...(body.recordsOnly && { recordsOnly: true as const }),
+    ...(body.pinned && { pinned: true as const }),
     ...(body.usage.length > 0 && { usage: shapeField(USAGE_QUESTION, body.usage) }),
     consistency: consistencyField(body),
     ...(body.revision === 0 ? {} : { revision: positiveField(body.revision, "revision") }),

@@ -1,7 +1,8 @@
 import { Readable } from "node:stream";
 import { hasCode } from "../../../core/base/errors.ts";
-import { LEASES_PAGE_MAX, TTL_MS_MAX } from "../../../core/base/limits.ts";
-import { allKeysOf } from "../../../core/calls/lease-keys.ts";
+import { LEASES_REPLY_MAX, TTL_MS_MAX } from "../../../core/base/limits.ts";
+import type { Question } from "../../../core/calls/question.ts";
+import { allLeases, withAllKeys } from "../../../core/calls/lease-lists.ts";
 import { leaseOwner, mayRead } from "../../../core/kv/access/rights.ts";
 import { etcdLeaseId, leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import type { LeaseItem } from "../../../core/wire/reply-messages.ts";
@@ -14,7 +15,6 @@ import type {
   LeaseLeasesResponse,
   LeaseRevokeRequest,
   LeaseRevokeResponse,
-  LeaseStatus,
   LeaseTimeToLiveRequest,
   LeaseTimeToLiveResponse,
 } from "../../../system/etcd-protocol/messages.generated.ts";
@@ -87,49 +87,41 @@ async function timeToLive(
   { ID, keys }: LeaseTimeToLiveRequest,
   call: EtcdCall,
 ): Promise<Sparse<LeaseTimeToLiveResponse>> {
-  const { lease, revision } = await findLease(ID, call);
+  const { lease, revision } = await (keys ? findWithKeys : findLease)(ID, call);
   const header = call.header(revision);
   if (lease === undefined) return { header, ID, TTL: -1 };
   const TTL = Math.floor(lease.timeLeftMs / 1000);
-  return {
-    header,
-    ID,
-    TTL,
-    grantedTTL: secondsOf(lease.ttlMs),
-    keys: keys ? await allKeys(lease, call) : [],
-  };
+  return { header, ID, TTL, grantedTTL: secondsOf(lease.ttlMs), keys: lease.keys };
 }
 
-/** The lease with a page of its keys, if the caller may see it. */
-export async function findLease(id: bigint, { port, options }: EtcdCall, keysAfter?: Uint8Array) {
+/** The lease, if the caller may see it. */
+export async function findLease(
+  id: bigint,
+  { port, options }: EtcdCall,
+  keys: Pick<Question<"leases">, "keysMax" | "keysAfter"> = { keysMax: 0 },
+) {
   const [{ rights }, from] = [options, leaseIdsOf(id).leaseId];
-  const page = { from, limit: 1, keysMax: LEASES_PAGE_MAX, ...(keysAfter && { keysAfter }) };
-  const { leases, revision } = await port.read({ kind: "leases", ...page });
+  const { leases, revision } = await port.read({ kind: "leases", from, limit: 1, ...keys });
   const owner = rights && leaseOwner(rights, false);
   const lease = leases.find((one) => one.id === from && (owner === undefined || one.owner === owner));
   return { lease, revision };
-}
-
-async function allKeys(lease: LeaseItem, call: EtcdCall): Promise<readonly Uint8Array[]> {
-  const readAfter = async (key: Uint8Array) => (await findLease(BigInt(lease.id), call, key)).lease;
-  return readableKeys(lease, await allKeysOf(lease, readAfter), call);
 }
 
 /**
  * The store omits keys that the caller may not read, whereas etcd rejects the request of such a user. In an unencrypted
  * cluster, the node does not know the caller's permissions.
  */
-function readableKeys(
-  first: LeaseItem,
-  listed: readonly Uint8Array[],
-  call: EtcdCall,
-): readonly Uint8Array[] {
+async function findWithKeys(id: bigint, call: EtcdCall): ReturnType<typeof findLease> {
+  let revision = 0;
+  const lease = await withAllKeys(async (keysAfter) => {
+    const found = await findLease(id, call, { keysMax: LEASES_REPLY_MAX, ...(keysAfter && { keysAfter }) });
+    revision = found.revision;
+    return found.lease;
+  });
   const { rights } = call.options;
-  const keys = listed.filter((key) => !rights || mayRead(rights, key));
-  const isShort =
-    first.keys.length < Math.min(first.keyCount, LEASES_PAGE_MAX) || keys.length < listed.length;
-  if (rights?.role === "none" && isShort) throw etcdError("permissionDenied");
-  return keys;
+  const keys = lease?.keys.filter((key) => !rights || mayRead(rights, key)) ?? [];
+  if (rights?.role === "none" && keys.length < (lease?.keyCount ?? 0)) throw etcdError("permissionDenied");
+  return { lease: lease && { ...lease, keys }, revision };
 }
 
 /** A restricted kvd user gets its own leases. As in etcd, an etcd user gets all, if it may read the keys of every lease. */
@@ -137,22 +129,21 @@ async function list(call: EtcdCall): Promise<LeaseLeasesResponse> {
   const { rights } = call.options;
   const owner = rights && leaseOwner(rights, false);
   const isLimited = rights !== undefined && owner === undefined && leaseOwner(rights, true) !== undefined;
+  const port = isLimited ? call.port.with({ rights: undefined }) : call.port;
+  let revision = 0;
+  const all = await allLeases(async (from) => {
+    const part = await port.read({ kind: "leases", from, limit: LEASES_REPLY_MAX, keysMax: 0 });
+    revision = part.revision;
+    return part;
+  });
+  const visible = all.filter((lease) => owner === undefined || lease.owner === owner);
+  call.hold(visible.length * LISTED_BYTES);
   const check = async ({ id, keyCount }: LeaseItem): Promise<void> => {
-    const { lease } = keyCount === 0 ? {} : await findLease(BigInt(id), call);
-    if (lease !== undefined) readableKeys(lease, lease.keys, call);
+    if (keyCount > 0) await findWithKeys(BigInt(id), call);
   };
-  const leases: LeaseStatus[] = [];
-  for (let from = 0; ; ) {
-    const port = isLimited ? call.port.with({ rights: undefined }) : call.port;
-    const page = await port.read({ kind: "leases", from, limit: LEASES_PAGE_MAX, keysMax: 0 });
-    if (isLimited) await Readable.from(page.leases).forEach(check, { concurrency: REQUESTS_AT_ONCE });
-    const visible = page.leases.filter((lease) => owner === undefined || lease.owner === owner);
-    call.hold(visible.length * LISTED_BYTES);
-    leases.push(...visible.map(({ id, wideLeaseId }) => ({ ID: etcdLeaseId({ leaseId: id, wideLeaseId }) })));
-    const last = page.leases.at(-1);
-    if (!page.more || last === undefined) return { header: call.header(page.revision), leases };
-    from = last.id + 1;
-  }
+  if (isLimited) await Readable.from(all).forEach(check, { concurrency: REQUESTS_AT_ONCE });
+  const leases = visible.map(({ id, wideLeaseId }) => ({ ID: etcdLeaseId({ leaseId: id, wideLeaseId }) }));
+  return { header: call.header(revision), leases };
 }
 
 /** Rounds up, because a lease granted through the native API may be shorter than a second. */

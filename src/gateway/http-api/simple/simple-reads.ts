@@ -1,5 +1,4 @@
 import type { RangeOptions } from "../../../client/options.ts";
-import { consistentPages } from "../../../client/past/consistent-pages.ts";
 import type { RangePage } from "../../../client/replies.ts";
 import { present } from "../../../core/base/assert.ts";
 import { hasCode } from "../../../core/base/errors.ts";
@@ -112,7 +111,7 @@ async function wholePage(client: Context["client"], options: RangeOptions & { li
   const pages: RangePage[] = [];
   let count = 0;
   try {
-    for await (const page of consistentPages(client, options, options.limit)) {
+    for await (const page of client.pages(options)) {
       pages.push(page);
       count += page.items.length;
       if (count >= options.limit) break;
@@ -131,8 +130,8 @@ async function allAsText(
   options: RangeOptions,
   isBase64: boolean,
 ): Promise<Answer> {
-  const pages = consistentPages(client, options, Number.POSITIVE_INFINITY);
-  const first = present((await pages.next()).value, "a range has a page");
+  const pages = client.pages(options);
+  const first = present((await pages.next()).value ?? undefined, "a range has a page");
   if (!first.more) return textOf(first, isBase64);
   async function* chunks(): AsyncIterable<Uint8Array> {
     yield linesOf(first, isBase64);

@@ -1,5 +1,5 @@
 import type { CountOptions, RangeOptions } from "../../../client/options.ts";
-import { consistentPages } from "../../../client/past/consistent-pages.ts";
+import { formatRevisions, parseRevisions } from "../../../client/past/revisions.ts";
 import type { RangePage } from "../../../client/replies.ts";
 import { present } from "../../../core/base/assert.ts";
 import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
@@ -52,6 +52,7 @@ export const RANGE_ROUTES: readonly Route[] = [
         kind: "bytes",
         describe: "the pagination cursor: the last key of the previous page",
       },
+      { name: "pins", kind: "text", describe: "set by the link to the next page of sharded keys: the revision of each group" },
       {
         name: "limit",
         kind: "integer",
@@ -77,7 +78,7 @@ export const RANGE_ROUTES: readonly Route[] = [
       replies: {
         200: {
           describe:
-            "a page of results, with a link to the next page; without revision or at, pages may show different revisions",
+            "a page of results, with a link to the next page of the same state",
           content: {
             "application/json": {
               anyOf: [
@@ -148,12 +149,13 @@ function planRange(input: Input): Plan {
   const isCount = query.flag("count_only");
   const isLines = preferredType(headers.accept, JSON_MEDIA_TYPE, LINES_TYPE) === LINES_TYPE;
   const wanted = { ...intervalOptions({ start, end }), ...pastOf(input) };
+  const pins = pinsOf(input);
   return {
     touches: [{ access: "read", start, end }],
     act: async (context) => {
       const keys = { ...context.read("linearizable"), ...wanted };
       if (isCount) return counted(context, keys);
-      const options = { ...keys, ...(bytesMax === undefined ? {} : { bytesMax }), keysOnly };
+      const options = { ...keys, ...(bytesMax === undefined ? {} : { bytesMax }), keysOnly, ...pins };
       if (isLines) return streamed(context, options, limit ?? Number.POSITIVE_INFINITY);
       const page = await context.client.range({
         ...options,
@@ -166,8 +168,16 @@ function planRange(input: Input): Plan {
   };
 }
 
+function pinsOf({ query }: Input): Pick<RangeOptions, "pins"> {
+  const text = query.text("pins");
+  if (text === undefined) return {};
+  const pins = parseRevisions(text);
+  if (pins === undefined) throw badRequest("pins is invalid; use the link in next as it is");
+  return { pins };
+}
+
 /** The path of the next page, or null when there is none. */
-function nextLink({ query, now }: Input, { items, more }: RangePage): string | null {
+function nextLink({ query, now }: Input, { items, more, pins }: RangePage): string | null {
   const last = items.at(-1);
   if (!more || last === undefined) return null;
   const kept = query.names.filter((name) => name !== "after" && name !== "after_b64");
@@ -177,6 +187,7 @@ function nextLink({ query, now }: Input, { items, more }: RangePage): string | n
   // A relative time would resolve to a later time on each page.
   const at = query.pointInTime("at", now);
   if (at !== undefined) parameters.set("at", at.toISOString());
+  if (pins !== undefined) parameters.set(typeof pins === "number" ? "revision" : "pins", formatRevisions(pins));
   parameters.set("after_b64", base64Text(last.key));
   return `/v1/kv?${parameters}`;
 }
@@ -192,8 +203,8 @@ async function streamed(
   options: RangeOptions,
   limit: number,
 ): Promise<Answer> {
-  const pages = consistentPages(client, { ...options, limit: Math.min(limit, PAGE_KEYS) }, limit);
-  const read = async (): Promise<RangePage> => present((await pages.next()).value, "the range has more keys");
+  const pages = client.pages({ ...options, limit: Math.min(limit, PAGE_KEYS) });
+  const read = async (): Promise<RangePage> => present((await pages.next()).value ?? undefined, "the range has more keys");
   // Errors before the first line can still set the HTTP status.
   let page = await read();
   async function* lines(): AsyncIterable<string> {

@@ -1,7 +1,5 @@
 import { misuse } from "../../../client/arguments/misuse.ts";
-import { Client } from "../../../client/client.ts";
-import { consistentPages } from "../../../client/past/consistent-pages.ts";
-import { itemsOf } from "../../../client/ranges/ranges.ts";
+import type { Client } from "../../../client/client.ts";
 import type { Job } from "../../../core/base/job.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { textOf } from "../../../system/text/word-bytes.ts";
@@ -84,17 +82,10 @@ export async function* objectsOf(
   const { resource, namespace, name: own = "" } = selector;
   const prefix =
     resource === undefined ? root : `${root}${resource}/${namespace ? `${namespace}/${own}` : ""}`;
-  for await (const { key, record } of keysBelow(registry, prefix)) {
+  for await (const { key, record } of registry.client.scan({ prefix, signal: registry.signal })) {
     const name = nameOf(registry, key);
     if (name !== undefined && matches(selector, name)) yield { name, record };
   }
-}
-
-/** The keys of one revision. A file has no other. */
-export function keysBelow({ client, signal }: Registry, prefix: string): AsyncIterable<StoredKey> {
-  return client instanceof Client
-    ? itemsOf(consistentPages(client, { prefix, signal }, Number.POSITIVE_INFINITY))
-    : client.scan({ prefix, signal });
 }
 
 export function matches({ resource, namespace, name }: Partial<Selector>, found: ObjectName): boolean {
@@ -176,7 +167,8 @@ export async function* namespacedKinds(registry: Registry): AsyncGenerator<Kind>
 }
 
 async function* customKinds(registry: Registry): AsyncGenerator<Kind> {
-  for await (const { record } of keysBelow(registry, `${registry.root}${DEFINITIONS}/`)) {
+  const { client, root, signal } = registry;
+  for await (const { record } of client.scan({ prefix: `${root}${DEFINITIONS}/`, signal })) {
     const spec = at(objectIn(record), "spec");
     const [singular, plural] = ["singular", "plural"].map((form) => textAt(spec, "names", form));
     const words = [singular, plural, ...listAt(spec, "names", "shortNames")];

@@ -6,7 +6,7 @@ import { textAt } from "../objects/tree.ts";
 import { addressesOf, type Candidate, guardingClaimOf, halfwayRecords, NODE_PORT } from "./candidate.ts";
 import type { Wish } from "./choice.ts";
 import { rememberedAmong } from "./foreground.ts";
-import { keysBelow, nameOf, type Registry, recordOf } from "./registry.ts";
+import { nameOf, type Registry, recordOf } from "./registry.ts";
 import { blindRescuesAmong } from "./wake.ts";
 
 const MANUAL = "(docs/guides/kubernetes-undo.md, If Pods do not return)";
@@ -145,7 +145,8 @@ async function takenAddresses(registry: Registry, puts: readonly Candidate[]): P
   if (wanted.size === 0) return [];
   const rewritten = new Set([...wanted.values()].map(pathOf));
   const warnings: string[] = [];
-  for await (const { key, record } of keysBelow(registry, `${registry.root}${SERVICES}/`)) {
+  const { client, root, signal } = registry;
+  for await (const { key, record } of client.scan({ prefix: `${root}${SERVICES}/`, signal })) {
     const other = nameOf(registry, key);
     if (other === undefined || rewritten.has(pathOf(other))) continue;
     for (const address of addressesOf(objectIn(record))) {

@@ -66,7 +66,7 @@ export function pastAnswer(request: PastRequest, source: PastAnswerSource): Past
     case "range":
       if (isList(request)) return listAnswer(request, source);
       if (request.usage !== undefined) return usageAnswer(request, request.usage, source);
-      if (request.since !== undefined && !isCount(request))
+      if (request.since !== undefined && !request.pinned && !isCount(request))
         return differencesAnswer(request, request.since, source);
       return isCount(request) ? countAnswer(request, source) : rangeAnswer(request, source);
     case "history":

@@ -1,7 +1,7 @@
 import type { Bounds } from "../../../../core/base/bounds.ts";
 import { compareBytes, EMPTY_BYTES } from "../../../../core/base/bytes.ts";
 import type { Failure } from "../../../../core/base/errors.ts";
-import { LEASES_PAGE_MAX } from "../../../../core/base/limits.ts";
+import { LEASES_REPLY_MAX, RANGE_PAGE_BYTES_MAX } from "../../../../core/base/limits.ts";
 import { encodeShape } from "../../../../core/base/shape.ts";
 import { formatOfVerifier } from "../../../../core/base/verifier.ts";
 import { keyTagOf, passwordTagOf } from "../../../../core/kv/access/certified.ts";
@@ -29,6 +29,9 @@ import type { AppliedState, Expiry } from "../../../../core/kv/state.ts";
 import { SHARD_VIEW } from "../../../../core/wire/clients/shard-codec.ts";
 import type { LeaseItem, PrincipalItem, ReplyBody } from "../../../../core/wire/reply-messages.ts";
 import type { LeasesRead, ReadRequest } from "./waiting-reads.ts";
+
+/** The encoded size of a lease and of a key in a reply, without their texts. */
+const [LEASE_BYTES, KEY_BYTES] = [48, 3];
 
 /** The current state, used to serve reads. */
 export interface ReadSource {
@@ -180,22 +183,22 @@ function leasesAnswer(request: LeasesRead, source: ReadSource): ReplyBody {
   const { rights } = request;
   const ownerWanted = rights && leaseOwner(rights, request.limit > 1);
   const { expiries, timeMs } = source.machine;
-  let keysLeft = Math.min(request.keysMax, LEASES_PAGE_MAX);
+  let [keysLeft, bytesLeft] = [Math.min(request.keysMax, LEASES_REPLY_MAX), RANGE_PAGE_BYTES_MAX];
   const leases: LeaseItem[] = [];
   for (const { id, lease } of expiries.leasesFrom(request.from, timeMs)) {
     const { ttlMs, owner } = lease;
     if (ownerWanted !== undefined && owner !== ownerWanted) continue;
-    if (leases.length === request.limit || source.bounds.pageLeases.isReachedBy(leases.length))
+    if (leases.length === request.limit || source.bounds.pageLeases.isReachedBy(leases.length) || bytesLeft < 0)
       return { kind: "leases", leases, more: true };
-    // Other principals may have attached keys to the lease that this one may not see.
-    const isHidden = (key: Uint8Array): boolean => rights !== undefined && !mayRead(rights, key);
+    bytesLeft -= LEASE_BYTES + (owner?.length ?? 0) + (lease.wideLeaseId?.length ?? 0);
     const keys: Uint8Array[] = [];
-    for (const key of keysLeft === 0 ? [] : expiries.keysOf(id, request.keysAfter))
-      if (!isHidden(key) && keys.push(key) === keysLeft) break;
+    for (const key of keysLeft === 0 ? [] : expiries.keysOf(id, request.keysAfter)) {
+      // Other principals may have attached keys to the lease that this one may not see.
+      if (rights !== undefined && !mayRead(rights, key)) continue;
+      bytesLeft -= KEY_BYTES + key.length;
+      if (keys.push(key) === keysLeft || bytesLeft < 0) break;
+    }
     keysLeft -= keys.length;
-    // The etcd API denies an etcd user whose page is short, so a hidden key beyond the page also shortens it.
-    if (rights?.role === "none" && keys.length === LEASES_PAGE_MAX && expiries.holdsAny(id, isHidden))
-      keys.pop();
     const timeLeftMs = timeLeft(lease.expiresMs, source);
     const item = { id, ttlMs, timeLeftMs, keyCount: expiries.keysHeld(id), keys, ...wideIdOf(lease) };
     leases.push(owner === undefined ? item : { ...item, owner });

@@ -1,9 +1,9 @@
 import t from "tap";
 import type { RangeOptions } from "../../../src/client/options.ts";
-import { consistentPages } from "../../../src/client/past/consistent-pages.ts";
 import { text } from "../../../src/client/text.ts";
-import { compacted, KvdError } from "../../../src/core/base/errors.ts";
+import { Reads } from "../../../src/node/runtime/requests/reads/reads.ts";
 import type { RangeItem } from "../../../src/core/wire/reply-messages.ts";
+import { override, restoreOverrides } from "../../framework/override.ts";
 import { failureOf } from "../../framework/simulation/slow-cluster.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 
@@ -12,7 +12,7 @@ await cluster.runFor(10_000);
 
 /** Lists one key per page, and runs `change` after the first. */
 async function listed(options: RangeOptions, change: () => Promise<unknown>): Promise<RangeItem[]> {
-  const pages = consistentPages(client, { ...options, limit: 1 }, Number.POSITIVE_INFINITY);
+  const pages = client.pages({ ...options, limit: 1 });
   const items: RangeItem[] = [];
   for (;;) {
     const { value } = await ended(pages.next());
@@ -77,13 +77,16 @@ t.test("under a sharded prefix, each group shows one state", async (t) => {
   t.ok(items[0]?.timeLeftMs && items.every(({ record }) => record.value.length === 0));
 });
 
-t.test("a listing that begins while shards move has all keys", async (t) => {
-  t.capture(client, "revisions", () => Promise.reject(new KvdError(compacted(1, 2))));
-  t.same(keysOf(await listed({ prefix: "s/" }, async () => undefined)), [
-    "s/{a}/2",
-    "s/{a}/3",
-    "s/{a}/4",
-    "s/{b}/1",
-    "s/{c}/1",
-  ]);
+t.test("pages of a 0.12.0 node show one state too, with the TTLs", async (t) => {
+  t.teardown(restoreOverrides);
+  override(Reads.prototype, "begin", (begin) => (origin, request) => {
+    const { pinned: _, ...known } = request as typeof request & { pinned?: true };
+    begin(origin, known);
+  });
+  for (const prefix of ["old/", "s/old/"]) {
+    for (const key of "abc") await ended(client.put(`${prefix}${key}`, "", { ttlMs: 600_000 }));
+    const items = await listed({ prefix }, () => ended(client.put(`${prefix}d`, "")));
+    t.same(keysOf(items), [`${prefix}a`, `${prefix}b`, `${prefix}c`]);
+    t.ok(items.every(({ timeLeftMs = 0 }) => timeLeftMs > 500_000));
+  }
 });

@@ -1,0 +1,57 @@
+// Leases have no history, so a list of them cannot be read at a revision. One reply holds all but the longest lists. A list that
+// takes several replies is read again, until two readings agree.
+
+import { compareBytes, equalBytes } from "../base/bytes.ts";
+import { failure, KvdError } from "../base/errors.ts";
+import type { LeaseItem } from "../wire/reply-messages.ts";
+
+const READINGS_MAX = 4;
+
+/** The items after `last`, or the first ones. */
+type ReadPart<Item> = (last?: Item) => Promise<{ readonly items: readonly Item[]; readonly more: boolean }>;
+
+/** All leases of one state. Rejects with `overloaded` if the list is very long and keeps changing. */
+export function allLeases(
+  read: (from: number) => Promise<{ readonly leases: readonly LeaseItem[]; readonly more: boolean }>,
+): Promise<readonly LeaseItem[]> {
+  const readPart: ReadPart<LeaseItem> = async (last) => {
+    const { leases, more } = await read(last ? last.id + 1 : 0);
+    return { items: leases, more };
+  };
+  return agreed(readPart, (left, right) => left.id === right.id);
+}
+
+/** A lease with all its keys of one state; undefined if it has ended. Rejects like `allLeases`. */
+export async function withAllKeys(
+  read: (keysAfter?: Uint8Array) => Promise<LeaseItem | undefined>,
+): Promise<LeaseItem | undefined> {
+  let lease: LeaseItem | undefined;
+  const readPart: ReadPart<Uint8Array> = async (last) => {
+    lease = await read(last);
+    // A 0.12.0 node repeats the first part.
+    const items = lease?.keys.filter((key) => !last || compareBytes(key, last) > 0) ?? [];
+    return { items, more: items.length > 0 && items.length !== lease?.keyCount };
+  };
+  const keys = await agreed(readPart, equalBytes);
+  return lease && { ...lease, keys };
+}
+
+async function agreed<Item>(
+  read: ReadPart<Item>,
+  isSame: (left: Item, right: Item) => boolean,
+): Promise<readonly Item[]> {
+  let before: readonly Item[] = [];
+  for (let reading = 0; reading < READINGS_MAX; reading++) {
+    let { items, more } = await read();
+    if (!more) return items;
+    while (more) {
+      const next = await read(items.at(-1));
+      [items, more] = [items.concat(next.items), next.more];
+    }
+    if (items.length === before.length && items.every((item, at) => isSame(item, before[at] as Item)))
+      return items;
+    before = items;
+  }
+  const message = "the list is too long for one reply, and changed each time that it was read; try again";
+  throw new KvdError(failure("overloaded", "not_applied", message));
+}
