@@ -3,6 +3,7 @@
 import { assert } from "../core/base/assert.ts";
 import { BOUNDS } from "../core/base/bounds.ts";
 import type { Address } from "../core/base/seams.ts";
+import type { LockQueue } from "../core/calls/lock-queue.ts";
 import { Writer } from "../core/calls/writer.ts";
 import type { AccessChange } from "../core/kv/access/access-change.ts";
 import type { Rights } from "../core/kv/access/rights.ts";
@@ -36,14 +37,11 @@ import { Dispatcher } from "./calls/dispatcher.ts";
 import { firstResult } from "./calls/first-result.ts";
 import type { ClientSystem } from "./calls/links.ts";
 import { atKey, nodeAt, REPLICA } from "./calls/target.ts";
-import { lockName } from "./locks/contenders.ts";
 import type { HeldLease } from "./locks/held-lease.ts";
 import { Leadership } from "./locks/leadership.ts";
 import { Leases } from "./locks/leases.ts";
 import type { Lock } from "./locks/lock.ts";
-import { lockRequests } from "./locks/lock-requests.ts";
-import { type LockRequests, Locks } from "./locks/locks.ts";
-import { type ObserveRequests, observeHolder } from "./locks/observe.ts";
+import { Locks } from "./locks/locks.ts";
 import { Operator } from "./operator.ts";
 import type {
   Bytes,
@@ -155,7 +153,6 @@ export class Client {
   readonly #system: System;
   /** Undefined unless this is a view of another client. */
   readonly #view: Restriction | undefined;
-  readonly #lockRequests: LockRequests & ObserveRequests;
   readonly #locks: Locks;
   readonly #leases: Leases;
   readonly #watches: Watches;
@@ -186,8 +183,7 @@ export class Client {
     this.#watches = new Watches(caller, () => limits === undefined && calls.clusterId.length > 0);
     this.#leases = new Leases(caller, calls.restoreListeners, rights);
     this.#past = { caller, shards: this.shards, leases: this.#leases, scan: (range) => this.scan(range) };
-    this.#lockRequests = lockRequests(this, caller, this.#leases);
-    this.#locks = new Locks(this.#lockRequests);
+    this.#locks = new Locks({ caller, leases: this.#leases, watches: this.#watches });
   }
 
   /**
@@ -597,7 +593,7 @@ export class Client {
     return this.#locks.claim(name, leaseId, options);
   }
 
-  /** Returns the holder of a lock or the leader of an election, and the number of waiters. */
+  /** Returns the holder of a lock or the leader of an election, and who waits. */
   async lockHolder(name: Bytes, options: ReadOptions = {}): Promise<LockReply> {
     validateOptions("option", options, LOCK_NAMES.holder);
     return this.#locks.holder(name, options);
@@ -613,7 +609,12 @@ export class Client {
   /** Yields the current leader or lock holder, then every change; undefined while the lock is free. */
   observe(name: Bytes, options: ObserveOptions = {}): AsyncGenerator<Holder | undefined> {
     validateOptions("option", options, LOCK_NAMES.observe);
-    return observeHolder(lockName(name), ownCopy(options), this.#lockRequests);
+    return this.#locks.observe(ownCopy(name), ownCopy(options));
+  }
+
+  /** Internal: the queue of a lock, for the gateway process. */
+  lockQueue(name: Uint8Array, options: ReadOptions): LockQueue {
+    return this.#locks.queue(name, options);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -286,6 +286,8 @@ export interface RangeOptions extends ReadOptions, IntervalOptions, AtOptions {
   readonly revision?: number;
   /** Internal: continues the list after the page that had these `pins`. */
   readonly pins?: Revisions;
+  /** Internal: of a lock's keys, only the holder and those around this token are needed. */
+  readonly queue?: { readonly token: number; readonly isEtcd: boolean };
 }
 
 /** One key or a range; all keys by default. */

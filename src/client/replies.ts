@@ -260,6 +260,8 @@ export interface LockReply {
   readonly holder: Holder | undefined;
   /** The number of waiters. */
   readonly waiters: number;
+  /** The waiters, in the order in which they will get the lock. */
+  readonly waiting: readonly Pick<Holder, "key" | "leaseId" | "value">[];
   /** The store's revision when it was read. */
   readonly revision: number;
 }

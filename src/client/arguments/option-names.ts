@@ -79,6 +79,7 @@ const RANGE: Names<RangeOptions> = {
   revision: true,
   at: true,
   pins: true,
+  queue: true,
 };
 const COUNT: Names<CountOptions> = { ...READ, ...INTERVAL, revision: true, at: true };
 const USAGE: Names<UsageOptions> = {

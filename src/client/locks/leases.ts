@@ -18,7 +18,9 @@ export class Leases {
   readonly #restoreListeners: Set<() => void>;
   /** Undefined for an unrestricted client. */
   readonly #rights: Rights | undefined;
+  /** Includes leases that have ended since the list was last pruned. */
   #held: HeldLease[] = [];
+  #heldWhenPruned = 0;
   #isClosed = false;
 
   constructor(caller: Caller, restoreListeners: Set<() => void>, rights: Rights | undefined) {
@@ -48,7 +50,10 @@ export class Leases {
       this.#caller.change(() => ({ kind: "lease-keep-alive", leaseId, ...only }), { timeoutMs });
     const { clock, timers } = this.#caller;
     const held = new HeldLease({ leaseId, ttlMs, keepAlive, clock, timers }, sentMs);
-    this.#held = [...this.#held.filter((other) => other.isHeld), held];
+    if (this.#held.push(held) > 2 * this.#heldWhenPruned) {
+      this.#held = this.#held.filter((other) => other.isHeld);
+      this.#heldWhenPruned = this.#held.length;
+    }
     this.#restoreListeners.add(this.#onRestored);
     return held;
   }
@@ -89,7 +94,10 @@ export class Leases {
   async one(leaseId: number, options: ReadOptions): Promise<LeaseReply> {
     let last: LeaseReply | undefined;
     const lease = await withAllKeys(async (keysAfter) => {
-      last = await this.#find(leaseId, options, { keysMax: LEASES_REPLY_MAX, ...(keysAfter && { keysAfter }) });
+      last = await this.#find(leaseId, options, {
+        keysMax: LEASES_REPLY_MAX,
+        ...(keysAfter && { keysAfter }),
+      });
       return last.lease;
     });
     const rights = this.#rights;

@@ -92,11 +92,7 @@ export class Diff implements AsyncIterable<Difference> {
     }
   }
 
-  async *#changesOf(
-    share: Share,
-    since: number,
-    size: Extent,
-  ): AsyncGenerator<EventItem, void, undefined> {
+  async *#changesOf(share: Share, since: number, size: Extent): AsyncGenerator<EventItem, void, undefined> {
     const { start: first, end, ...routing } = share;
     const revision = revisionIn(this.to, share.group);
     const read = async (start: Uint8Array) => {

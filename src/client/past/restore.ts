@@ -4,7 +4,7 @@ import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { TTL_MS_MIN } from "../../core/base/limits.ts";
 import { keyAccess } from "../../core/kv/access/key-access.ts";
 import { haveSameValue } from "../../core/kv/history/past-differences.ts";
-import { isOverwrittenLock, leaseInKey } from "../../core/kv/lock-key.ts";
+import { lockOf } from "../../core/kv/lock-key.ts";
 import { locateTogether } from "../../core/kv/shards/location.ts";
 import { ownerOf } from "../../core/kv/shards/map.ts";
 import type { RangeItem } from "../../core/wire/reply-messages.ts";
@@ -189,7 +189,7 @@ export class Restore {
     const isOver = this.from !== undefined && timeLeftMs === 0;
     if (after === undefined) {
       // The lease's owner would hold the lock without knowing it, and so never release it.
-      if (before !== undefined && before.leaseId === leaseInKey(key)) return "lease_ended";
+      if (before !== undefined && lockOf(key, before)) return "lease_ended";
       if (author?.kind === "expiry") {
         // The record is restored only if it would have outlived the TTL that removed the key.
         const leftMs = this.from === undefined ? this.#stillLeftMs(timeLeftMs) : (timeLeftMs ?? 0);
@@ -201,7 +201,7 @@ export class Restore {
     }
     if (ifAbsent || (keepNew && before === undefined)) return "kept";
     // Never restore a lost lock, because it may have a new holder.
-    if (isOverwrittenLock(key, after) && before?.leaseId === leaseInKey(key)) return "lease_ended";
+    if (before !== undefined && lockOf(key, before) && !lockOf(key, after)) return "lease_ended";
     // The key may be a held lock, unless the caller explicitly selected the change that attached the lease.
     const isLeased = after.leaseId !== 0 && after.leaseId !== before?.leaseId;
     if (isLeased && only === undefined) return "leased";

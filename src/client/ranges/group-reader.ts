@@ -21,7 +21,7 @@ import type { Answered, FreshAnswer } from "../replies.ts";
 const MOVED = "some of these keys moved to another group while they were being read; read them again";
 
 /** What to read of each share. */
-export type Extent = Pick<RequestOf<"range">, "limit" | "bytesMax" | "keysOnly" | "counts">;
+export type Extent = Pick<RequestOf<"range">, "limit" | "bytesMax" | "keysOnly" | "counts" | "queue">;
 
 /** One group's keys below `nextKey`, which is undefined at the end of its share. */
 export interface Part {

@@ -25,8 +25,8 @@ const SHARE_KEYS_MIN = 8;
 export async function rangePage(caller: Caller, options: RangeOptions): Promise<RangePage> {
   const reader = new GroupReader(caller, options, READ_NAMES.range);
   const interval = intervalOf(options);
-  const { limit = PAGE_KEYS, bytesMax = PAGE_BYTES, keysOnly = false, pins } = options;
-  const extent = { limit, bytesMax, keysOnly };
+  const { limit = PAGE_KEYS, bytesMax = PAGE_BYTES, keysOnly = false, pins, queue } = options;
+  const extent = { limit, bytesMax, keysOnly, ...(queue && { queue }) };
   const endMs = caller.clock.nowMs() + (options.timeoutMs ?? caller.timeoutMs);
   if (reader.isForRoot(interval)) {
     try {
@@ -60,7 +60,11 @@ export async function* rangePages(
     yield page;
     const last = page.items.at(-1);
     if (!page.more || last === undefined) return;
-    page = await rangePage(caller, { ...whole, start: keyAfter(last.key), ...(page.pins && { pins: page.pins }) });
+    page = await rangePage(caller, {
+      ...whole,
+      start: keyAfter(last.key),
+      ...(page.pins && { pins: page.pins }),
+    });
   }
 }
 
@@ -97,7 +101,12 @@ async function merged(
       [start] = parts.flatMap(({ nextKey }) => (nextKey ? [nextKey] : [])).sort(compareBytes);
       for (const item of below(start, parts)) {
         if (!page.offer(item.key, item.record))
-          return { items, more: true, ...answers.reduce(together), ...(reader.isCurrent && { pins: reader.pins }) };
+          return {
+            items,
+            more: true,
+            ...answers.reduce(together),
+            ...(reader.isCurrent && { pins: reader.pins }),
+          };
         items.push(item);
       }
     }

@@ -239,15 +239,7 @@ export class Machine {
   /** Leases and key expiries as of the last applied slot. */
   get expiries(): Pick<
     Expiries,
-    | "of"
-    | "first"
-    | "lease"
-    | "aliveLease"
-    | "grantRevision"
-    | "leasesFrom"
-    | "keysHeld"
-    | "keysOf"
-    | "size"
+    "of" | "first" | "lease" | "aliveLease" | "grantRevision" | "leasesFrom" | "keysHeld" | "keysOf" | "size"
   > {
     return this.#expiries;
   }

@@ -74,7 +74,11 @@ export class RangePage {
  * Reads an interval up to the query's bounds; a first item above `bytesMax` is still returned, so that the reader makes
  * progress.
  */
-export function readRange(reader: StateReader, query: RangeQuery, bounds = BOUNDS): RangeAnswer {
+export function readRange(
+  reader: Pick<StateReader, "range">,
+  query: RangeQuery,
+  bounds = BOUNDS,
+): RangeAnswer {
   const page = new RangePage(query, bounds);
   if (query.scope !== undefined) {
     const nextKey = walkScope(

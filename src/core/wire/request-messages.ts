@@ -103,6 +103,8 @@ type Question =
       readonly recordsOnly?: true;
       /** With `recordsOnly`: requests an ordinary page at `revision`, also of several tags. A 0.12.0 node sends the diff. */
       readonly pinned?: true;
+      /** For the keys of a lock: the node may omit all but those that `QueueIndex` finds around this token. */
+      readonly queue?: { readonly token: number; readonly isEtcd: boolean };
       /** With `counts`: requests one page of space usage by folder instead of a single count. */
       readonly usage?: UsageQuestion;
       /** Reads the interval at this revision. Defaults to the current revision. */

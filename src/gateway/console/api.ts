@@ -1,5 +1,7 @@
 import { concatBytes, equalBytes, keyAfter, prefixEnd, toHex } from "../../core/base/bytes.ts";
 import { SLOT_KEYS_MAX } from "../../core/base/limits.ts";
+import { leaseIdsOf } from "../../core/kv/lease-id.ts";
+import { isQueued, queueKeys } from "../../core/kv/lock-key.ts";
 import { NAMESPACES, REGISTRY } from "../../tools/kube/objects/names.ts";
 import {
   type Audited,
@@ -411,12 +413,11 @@ export class Api {
 
   /** The holder of a lock and its first waiters, in their order. Only those not in `known` are looked up in the history. */
   async contenders(name: Uint8Array, known: readonly Contender[] = []): Promise<readonly Contender[]> {
-    // Each has the key NAME/LEASE, with the id of its lease in 16 hexadecimal digits.
-    const keyOf = (suffix: string): Uint8Array => concatBytes([name, unescaped(`/${suffix}`)]);
-    const path = pathOf("/v1/kv", { start: keyOf("0"), end: keyOf("g"), limit: SCAN_PAGE_KEYS });
+    const keys = queueKeys(name);
+    const path = pathOf("/v1/kv", { start: keys.start, end: keys.end, limit: SCAN_PAGE_KEYS });
     const queue = (await this.#json<Listing<"items">>(path)).items
       .filter((item) =>
-        equalBytes(bytesIn(item, "key"), keyOf(`${item.lease?.toString(16).padStart(16, "0")}`)),
+        isQueued(keys, bytesIn(item, "key"), leaseIdsOf(BigInt(item.etcd_lease ?? item.lease ?? 0))),
       )
       .sort((left, right) => left.create_revision - right.create_revision);
     const contenderOf = async (item: Item): Promise<Contender> => {

@@ -131,7 +131,7 @@ export class EtcdClient implements Api {
   }
 
   release({ name, key, token }: Acquired): Promise<unknown> {
-    if (token === undefined) return this.#send("Lock.Unlock", { key: textBytes(key) });
+    if (token === undefined) return this.#send("Lock.Unlock", { key: textBytes(key) }, true);
     return this.#send("Election.Resign", {
       leader: { name: textBytes(name), key: textBytes(key), rev: token },
     });

@@ -37,7 +37,6 @@ interface Position {
 export class HttpClient implements Api {
   readonly name = "http";
   readonly #caller: ApiCaller;
-  readonly #keys = new WeakMap<object, string>();
 
   constructor(caller: ApiCaller) {
     this.#caller = caller;
@@ -149,10 +148,18 @@ export class HttpClient implements Api {
     return { name, leaseId, key: body.key, token: body.fencing_token, revision: body.revision };
   }
 
-  release(acquired: Acquired): Promise<unknown> {
-    const { name, leaseId } = acquired;
+  /** All attempts of one release identify it alike: by its token, by an idempotency key, or not at all while that is allowed. */
+  async release(acquired: Acquired): Promise<unknown> {
+    const { name, leaseId, token = 0 } = acquired;
     const route = `DELETE ${this.#caller.random.pick(QUEUES)}` as const;
-    return this.#write({ route, params: { "*": name }, query: { lease: leaseId } }, acquired);
+    const request = { route, params: { "*": name }, query: { lease: leaseId } };
+    const withToken = () => this.#send({ ...request, query: { lease: leaseId, fencing_token: token } }, true);
+    if (token % 3 === 0) return withToken();
+    if (token % 3 === 1)
+      return this.#send({ ...request, headers: { "idempotency-key": `release-${token}` } }, true);
+    return this.#send(request, true).catch((error: unknown) =>
+      hasCode(error, "condition_failed") ? withToken() : Promise.reject(error),
+    );
   }
 
   async *observe(name: string): AsyncGenerator<number> {
@@ -242,13 +249,11 @@ export class HttpClient implements Api {
     }
   }
 
-  /** Most writes have an `Idempotency-Key`, and are repeated while their outcome is unknown. One `purpose` keeps its key. */
-  async #write<Body>(request: HttpRequest, purpose: object = request): Promise<Response<Body>> {
+  /** Most writes have an `Idempotency-Key`, and are repeated while their outcome is unknown. */
+  async #write<Body>(request: HttpRequest): Promise<Response<Body>> {
     const { random, trace } = this.#caller;
-    if (!this.#keys.has(purpose) && !random.isLucky(KEYED_CHANCE)) return this.#send(request);
-    const key = this.#keys.get(purpose) ?? toHex(random.bytes(8));
-    this.#keys.set(purpose, key);
-    const keyed = { ...request, headers: { "idempotency-key": key } };
+    if (!random.isLucky(KEYED_CHANCE)) return this.#send(request);
+    const keyed = { ...request, headers: { "idempotency-key": toHex(random.bytes(8)) } };
     for (let attempt = 1; ; attempt++) {
       try {
         const response = await this.#send<Body>(keyed, true);

@@ -56,7 +56,8 @@ export function chunksOf(caller: ApiCaller, request: HttpRequest, terms: Terms):
   );
 }
 
-function handlerOf(
+/** The real route of a request, as a handler for any gateway process. */
+export function handlerOf(
   { route, params = {}, query = {}, headers = {}, body }: HttpRequest,
   ip: string,
 ): Handler<HttpChunk> {

@@ -8,6 +8,7 @@ import { isPrincipalRow } from "../../core/kv/access/principals.ts";
 import type { Batch, Command } from "../../core/kv/command.ts";
 import { isInInterval, type KeyInterval, type KeyRecord } from "../../core/kv/key-record.ts";
 import { keyText, textBytes } from "../../core/kv/key-text.ts";
+import { lockOf } from "../../core/kv/lock-key.ts";
 import { decodeCommand } from "../../core/wire/commands/command-codec.ts";
 import type {
   LeaseItem,
@@ -300,7 +301,9 @@ export class Answers implements ClientListener {
   ): void {
     const start = keyText(request.start);
     const end = request.end === undefined ? undefined : keyText(request.end);
-    const right = this.#past.between(start, end, this.#revisionOf(request, reply));
+    const all = this.#past.between(start, end, this.#revisionOf(request, reply));
+    const right =
+      request.queue && request.revision === undefined ? aroundToken(all, start, request.queue) : all;
     demand(
       more ? items.length < right.length : items.length === right.length,
       "I22 a range shows its revision",
@@ -338,6 +341,20 @@ export class Answers implements ClientListener {
         `${reply.servedBy} counted ${keys} of ${right.length} keys at revision ${revision}; the floor is ${floor}`,
     );
   }
+}
+
+/** A contender for a lock gets the holder, its predecessor and itself. */
+function aroundToken<Item extends { readonly key: string; readonly record: KeyRecord }>(
+  items: readonly Item[],
+  start: string,
+  { token, isEtcd }: NonNullable<RangeRequest["queue"]>,
+): readonly Item[] {
+  const name = start.slice(0, start.lastIndexOf("/"));
+  const queue = items
+    .filter(({ key, record }) => isEtcd || equalData(lockOf(textBytes(key), record), textBytes(name)))
+    .sort((left, right) => left.record.createRevision - right.record.createRevision);
+  const older = queue.filter(({ record }) => record.createRevision < token);
+  return items.filter((item) => [queue[0], older.at(-1), queue[older.length]].includes(item));
 }
 
 function commandOf(request: Request): Command | undefined {

@@ -124,9 +124,9 @@ export class ApiAnswers {
 
   /** Checks that the contender was the oldest at the reported revision. */
   checkAcquired(who: string, { name, key, token, revision }: Acquired): void {
-    const [first] = this.#under(`${name}/`, revision).sort(
-      (one, other) => one.record.createRevision - other.record.createRevision,
-    );
+    const [first] = this.#under(`${name}/`, revision)
+      .filter(({ record }) => record.leaseId !== 0)
+      .sort((one, other) => one.record.createRevision - other.record.createRevision);
     demand(
       first?.key === key && (token ?? first.record.createRevision) === first.record.createRevision,
       "a lock has one holder",
@@ -181,7 +181,8 @@ export class ApiAnswers {
       const { key, change } = this.#model.changeAt(place) ?? {};
       if (key === undefined || change === undefined) return [...holders];
       if (change.record === undefined) queue.delete(key);
-      else if (key.startsWith(`${name}/`)) queue.set(key, change.record.createRevision);
+      else if (key.startsWith(`${name}/`) && change.record.leaseId !== 0)
+        queue.set(key, change.record.createRevision);
       if (queue.size > 0 && this.#model.changeAt(place + 1)?.change.revision !== change.revision)
         holders.add(Math.min(...queue.values()));
     }

@@ -12,6 +12,8 @@ import { encodeTagged } from "./stored-value.ts";
 
 /** Transactions rewrite these keys in bulk, so that lists and revisions are longer than small pages. */
 export const TABLE_PREFIX = "table/";
+/** Both APIs contend for it. */
+const LOCK = "lock/shared";
 const TABLE_KEYS = 16;
 const LOCK_TTL_MS = Math.max(...LEASE_TTL_MS);
 const RENEW_MS = 800;
@@ -108,13 +110,8 @@ export class ApiWork {
   async observe(): Promise<void> {
     const { name } = this.#api;
     let earlier: number | undefined;
-    for await (const token of this.#api.observe(`lock/${name}`)) {
-      this.#program.context.apiAnswers.checkSuccession(
-        this.#who,
-        `lock/${name}`,
-        [earlier, token],
-        name === "etcd",
-      );
+    for await (const token of this.#api.observe(LOCK)) {
+      this.#program.context.apiAnswers.checkSuccession(this.#who, LOCK, [earlier, token], name === "etcd");
       earlier = token;
     }
   }
@@ -150,7 +147,7 @@ export class ApiWork {
 
   async #acquire(leaseId: number, goesOn: () => boolean): Promise<Acquired> {
     const { name } = this.#api;
-    const acquired = await this.#repeated(() => this.#api.acquire(`lock/${name}`, leaseId), goesOn);
+    const acquired = await this.#repeated(() => this.#api.acquire(LOCK, leaseId), goesOn);
     this.#program.context.count(`situation:lock-over-${name}`);
     return acquired;
   }

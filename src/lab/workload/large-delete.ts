@@ -155,8 +155,7 @@ export class LargeDelete {
     const at = { ...stale, prefix, ...(revision > 0 && { revision, minRevision: revision }) };
     if (isCount) return (await client.count(at)).count;
     let count = 0;
-    for await (const { items } of client.pages(at))
-      count += items.length;
+    for await (const { items } of client.pages(at)) count += items.length;
     return count;
   }
 

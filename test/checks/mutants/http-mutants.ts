@@ -1,4 +1,3 @@
-import * as claims from "../../../src/client/locks/claims.ts";
 import type { WatchEvent } from "../../../src/client/replies.ts";
 import { Watch } from "../../../src/client/watches/watch.ts";
 import * as polls from "../../../src/client/watches/watch-poll.ts";
@@ -28,21 +27,8 @@ function onEachEvent(note: (watch: Watch, event: WatchEvent) => unknown): void {
   };
 }
 
-/** Faults in what the HTTP routes add to the library. All but the first need a page to end early. */
+/** Faults in what the HTTP routes add to the library. They need a page to end early. */
 export const HTTP_MUTANTS: readonly Mutant[] = [
-  {
-    name: "abandoned-request-frees-lock",
-    breaks: "an abandoned request removes its queue entry, although a retry has taken it over",
-    invariants: [],
-    detectors: [SWARM],
-    apply() {
-      override(claims, "claimPlace", (claimPlace) => (wanted, options, queue, requests) => {
-        const remove: typeof requests.remove = (key, { ifRevision: _, ...always }) =>
-          requests.remove(key, always);
-        return claimPlace(wanted, options, queue, Object.create(requests, { remove: { value: remove } }));
-      });
-    },
-  },
   {
     name: "event-ids-count-on",
     breaks:

@@ -64,7 +64,7 @@ class Contest {
     const { json } = await this.#ask("GET", LOCK);
     if (json.fencing_token !== token) this.failures.push(`lease ${lease} lost the lock with token ${token}`);
     this.#holders.delete(lease);
-    await this.#ask("DELETE", `${LOCK}?lease=${lease}`);
+    await this.#ask("DELETE", `${LOCK}?lease=${lease}&fencing_token=${token}`);
   }
 
   /** Repeats a request until its response is final. */

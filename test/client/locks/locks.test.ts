@@ -1,244 +1,191 @@
-import t from "tap";
+import t, { type Test } from "tap";
 import type { Lock } from "../../../src/client/locks/lock.ts";
-import { toHex } from "../../../src/core/base/bytes.ts";
-import { failure, KvdError } from "../../../src/core/base/errors.ts";
-import { LockBench } from "../lock-bench.ts";
+import { text } from "../../../src/client/text.ts";
+import { KeyedCluster } from "../../framework/simulation/keyed-cluster.ts";
 
-const HERE = new KvdError(failure("no_leader", "not_applied", "nobody leads"));
-
-async function failureOf(promise: Promise<unknown>): Promise<string> {
-  const error: unknown = await promise.then(
-    () => "settled",
-    (thrown: unknown) => thrown,
-  );
-  return error instanceof KvdError ? error.failure.code : String(error);
+function setUp(t: Test) {
+  const cluster = new KeyedCluster({}, { isPlain: true });
+  const client = cluster.admin;
+  t.teardown(() => client.close());
+  const ended = cluster.ended.bind(cluster);
+  const grant = async () => (await ended(client.grantLease({ ttlMs: 600_000 }))).leaseId;
+  const waiters = async () => (await ended(client.lockHolder("job"))).waiters;
+  /** Starts a call, and lets it reach the queue. */
+  const begun = async <Answer>(call: Promise<Answer>) => {
+    call.catch(() => undefined);
+    await cluster.runFor(100);
+    return { call };
+  };
+  const outage = async (ms: number) => {
+    for (const index of [0, 1, 2]) cluster.kill(index);
+    await cluster.runFor(ms);
+  };
+  const recover = () => {
+    for (const index of [0, 1, 2]) cluster.start(index);
+  };
+  return { cluster, client, ended, grant, waiters, begun, outage, recover };
 }
 
-/** Ten contenders for one lock, and the order in which they got it. */
-async function queueUp(bench: LockBench): Promise<{ readonly order: number[]; readonly got: Lock[] }> {
-  const order: number[] = [];
+t.test("the lock goes round in order of arrival, and the queue says who waits", async (t) => {
+  const { cluster, client, ended, begun } = setUp(t);
   const got: Lock[] = [];
-  for (let who = 0; who < 10; who++) {
-    void bench
-      .locks()
-      .lock("job")
-      .then((lock) => {
-        order.push(who);
-        got.push(lock);
-      });
-    await bench.run(1);
+  await ended(client.lockHolder("job"));
+  for (const value of "abcde") await begun(client.lock("job", { value }).then((lock) => got.push(lock)));
+  for (const [index, left] of ["abcde", "bcde", "cde", "de", "e"].entries()) {
+    const { holder, waiting } = await ended(client.lockHolder("job"));
+    t.same([[holder!, ...waiting].map(({ value }) => text(value)).join(""), got.length], [left, index + 1]);
+    t.equal(got[index]?.token, holder?.token);
+    await ended(got[index]!.release());
+    await cluster.runFor(100);
   }
-  return { order, got };
-}
-
-t.test("the lock goes round in the order in which it was asked for, and the tokens rise", async (t) => {
-  const bench = new LockBench();
-  const { order, got } = await queueUp(bench);
-  for (let standing = 0; standing < 10; standing++) {
-    t.equal(got.length, standing + 1, "one at a time");
-    await got[standing]?.release();
-    await bench.run(1);
-  }
-  t.strictSame(order, [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
-  const tokens = got.map(({ token }) => token);
-  t.strictSame(
-    tokens,
-    [...tokens].sort((left, right) => left - right),
-  );
-  t.equal(bench.stored.size, 0);
+  t.same((await ended(client.range())).items, []);
 });
 
-t.test("a release wakes only the next waiter", async (t) => {
-  const bench = new LockBench();
-  const { got } = await queueUp(bench);
-  const [own, ...others] = bench.watched;
-  t.equal(new Set(others).size, 9, "each watches another key");
-  t.equal(others[0], own, "and the holder its own");
-  const before = bench.lists;
-  await got[0]?.release();
-  await bench.run(1);
-  t.equal(bench.lists - before, 1);
+t.test("joining and handing over send as many bytes with 200 contenders as with 10", async (t) => {
+  const { cluster, client, ended, begun } = setUp(t);
+  const largest: number[] = [];
+  for (const count of [10, 200]) {
+    const name = `job${count}`;
+    const first = await ended(client.lock(name, { ttlMs: 600_000 }));
+    const { call: second } = await begun(client.lock(name, { ttlMs: 600_000 }));
+    for (let at = 2; at < count; at++) client.lock(name, { ttlMs: 600_000 }).catch(() => undefined);
+    await cluster.runFor(500);
+    cluster.sent.length = 0;
+    await begun(client.lock(name, { ttlMs: 600_000 }));
+    await ended(first.release());
+    await ended(second);
+    largest.push(Math.max(...cluster.sent));
+  }
+  t.ok(largest[1]! < 1.2 * largest[0]!, `the largest messages have ${largest} bytes`);
 });
 
-t.test("when a waiter gives up, its successor waits for its predecessor", async (t) => {
-  const bench = new LockBench();
-  const first = await bench.locks().lock("job");
+t.test("when a waiter gives up, it leaves no key, and its successor waits for the holder", async (t) => {
+  const { cluster, client, ended, waiters, begun } = setUp(t);
+  const first = await ended(client.lock("job"));
   const giveUp = new AbortController();
-  const second = failureOf(bench.locks().lock("job", { signal: giveUp.signal }));
-  await bench.run(1);
-  let third: Lock | undefined;
-  void bench
-    .locks()
-    .lock("job")
-    .then((lock) => {
-      third = lock;
-    });
-  await bench.run(1);
+  const second = await begun(client.lock("job", { signal: giveUp.signal }));
+  const third = await begun(client.lock("job"));
   giveUp.abort();
-  await bench.run(1);
-  t.equal(await second, "timeout");
-  t.equal(third, undefined);
-  t.equal(bench.stored.size, 2, "it left no key behind");
-  await first.release();
-  await bench.run(1);
-  t.equal(third?.isHeld, true);
-});
-
-t.test("a caller that cannot wait fails at once, and blocks no other", async (t) => {
-  const bench = new LockBench();
-  const first = await bench.locks().tryLock("job");
-  t.equal(first?.isHeld, true);
-  t.equal(await bench.locks().tryLock("job"), undefined);
-  const late = failureOf(bench.locks().lock("job", { timeoutMs: 500 }));
-  await bench.run(499);
-  t.equal(bench.stored.size, 2);
-  await bench.run(1);
-  t.equal(await late, "timeout");
-  t.equal(bench.stored.size, 1);
-});
-
-t.test("an abandoned place is not kept alive, even while the cluster is unreachable", async (t) => {
-  const bench = new LockBench();
-  const first = await bench.locks().lock("job", { ttlMs: 600_000 });
-  const late = failureOf(bench.locks().lock("job", { timeoutMs: 500 }));
-  await bench.run(400);
-  bench.refusal = HERE;
-  await bench.run(100);
-  t.equal(await late, "timeout");
-  bench.refusal = undefined;
-  const before = bench.keepAlives;
-  await bench.run(60_000);
-  t.equal(bench.keepAlives, before);
-  t.equal(first.isHeld, true);
+  t.equal(await cluster.codeOf(second.call), "timeout");
+  t.equal(await cluster.codeOf(client.lock("job", { timeoutMs: 500 })), "timeout");
+  t.same([await waiters(), (await ended(client.leases())).leases.length], [1, 2]);
+  await ended(first.release());
+  t.ok((await ended(third.call)).isHeld);
 });
 
 t.test("other keys and other locks below the name are none of its business", async (t) => {
-  const bench = new LockBench();
-  const inner = await bench.locks().lock("job/inner");
-  const { key } = inner;
-  bench.stored.set("00", {
-    key: new TextEncoder().encode("job/0"),
-    value: key,
-    leaseId: 0,
-    createRevision: 1,
-  });
-  const odd = new TextEncoder().encode("job/00000000000000ff");
-  bench.stored.set("01", { key: odd, value: key, leaseId: 9, createRevision: 1 });
-  const outer = await bench.locks().tryLock("job");
-  t.equal(outer?.isHeld, true);
-  t.strictSame((await bench.locks().holder("job", {})).waiters, 0);
-});
-
-t.test("a lock whose key is taken away is lost at once", async (t) => {
-  const bench = new LockBench();
-  const lock = await bench.locks().lock("job");
-  let reason: unknown;
-  lock.lost.addEventListener("abort", () => {
-    reason = lock.lost.reason;
-  });
-  await bench.run(1);
-  bench.end(lock.leaseId);
-  await bench.run(1);
-  t.equal(lock.isHeld, false);
-  t.ok(reason instanceof KvdError && reason.failure.code === "lease_not_found");
-  await lock.release();
-});
-
-t.test("an unconfirmed lock is lost in time, but no loss is reported after a release", async (t) => {
-  const bench = new LockBench();
-  const lost = await bench.locks().lock("job", { ttlMs: 1_000 });
-  const other = await bench.locks().lock("other", { ttlMs: 1_000 });
-  await other.release();
-  bench.refusal = HERE;
-  await bench.run(979);
-  t.equal(lost.isHeld, true);
-  await bench.run(1);
-  t.equal(lost.isHeld, false);
-  t.equal(lost.lost.aborted, true);
-  t.equal(other.lost.aborted, false);
-});
-
-t.test("a waiter keeps its place and retries while there is no leader", async (t) => {
-  const bench = new LockBench();
-  const first = await bench.locks().lock("job", { ttlMs: 60_000 });
-  let second: Lock | undefined;
-  void bench
-    .locks()
-    .lock("job", { ttlMs: 60_000 })
-    .then((lock) => {
-      second = lock;
-    });
-  await bench.run(1);
-  const places = [...bench.stored.keys()];
-  bench.refusal = HERE;
-  bench.end(first.leaseId);
-  await bench.run(5_000);
-  t.equal(second, undefined);
-  bench.refusal = undefined;
-  await bench.run(250);
-  t.equal(toHex(second?.key ?? new Uint8Array()), places[1]);
+  const { client, ended, grant, waiters } = setUp(t);
+  await ended(client.lock("job/inner"));
+  await ended(client.put("job/0", ""));
+  await ended(client.put("job/00000000000000ff", "", { leaseId: await grant() }));
+  t.ok((await ended(client.tryLock("job")))?.isHeld);
+  t.equal(await waiters(), 0);
 });
 
 t.test("a place that was lost with its lease is taken again at the end of the queue", async (t) => {
-  const bench = new LockBench();
-  const first = await bench.locks().lock("job");
-  let second: Lock | undefined;
-  void bench
-    .locks()
-    .lock("job")
-    .then((lock) => {
-      second = lock;
-    });
-  await bench.run(1);
-  bench.end(2);
-  await bench.run(6_000);
-  t.equal(bench.stored.size, 2, "it stands there again");
-  await first.release();
-  await bench.run(1);
-  t.equal(second?.leaseId, 3);
+  const { cluster, client, ended, begun } = setUp(t);
+  const first = await ended(client.lock("job"));
+  const second = await begun(client.lock("job"));
+  const [{ leaseId } = { leaseId: 0 }] = (await ended(client.lockHolder("job"))).waiting;
+  await ended(client.revokeLease(leaseId));
+  await cluster.runFor(6_000);
+  await ended(first.release());
+  t.ok((await ended(second.call)).leaseId > leaseId);
 });
 
-t.test("an invalid lock request is refused, and a name is required", async (t) => {
-  const bench = new LockBench();
-  t.equal(await failureOf(bench.locks().lock("")), "bad_request");
-  bench.refusal = HERE;
-  t.equal(await failureOf(bench.locks().lock("job")), "no_leader");
-  const given = AbortSignal.abort();
-  t.equal(await failureOf(bench.locks().lock("job", { signal: given })), "timeout");
+t.test("a waiter keeps its place through an outage that its lease survives", async (t) => {
+  const { client, ended, begun, outage, recover } = setUp(t);
+  const first = await ended(client.lock("job", { ttlMs: 120_000 }));
+  const second = await begun(client.lock("job", { ttlMs: 120_000 }));
+  const { waiting } = await ended(client.lockHolder("job"));
+  await outage(25_000);
+  recover();
+  await ended(first.release());
+  t.equal((await ended(second.call)).leaseId, waiting[0]?.leaseId);
 });
 
-t.test("waiters outlast an outage, unless they time out, abort or close", async (t) => {
-  const bench = new LockBench();
-  const holder = await bench.locks().lock("job");
-  const got: Lock[] = [];
-  for (const locks of [bench.locks(), bench.locks()]) void locks.lock("job").then((lock) => got.push(lock));
-  const abort = new AbortController();
-  const limited = [{ timeoutMs: 40_000 }, { signal: abort.signal }].map((options) =>
-    failureOf(bench.locks().lock("job", options)),
-  );
-  await bench.run(1);
-  bench.refusal = HERE;
-  t.equal(await failureOf(bench.locks().lock("job")), "no_leader", "a failed first contact is reported");
-  await bench.run(60_000);
-  abort.abort();
-  t.same(await Promise.all(limited), ["timeout", "timeout"]);
+t.test("waiters outlast their leases in an outage, unless they time out, abort or close", async (t) => {
+  const { cluster, client, ended, begun, outage, recover } = setUp(t);
+  const ttl = { ttlMs: 2_000 };
+  const holder = await ended(client.lock("job", ttl));
+  const [giveUp, closing] = [new AbortController(), cluster.client({})];
+  const patient = await begun(client.lock("job", ttl));
+  const others = [
+    await begun(client.lock("job", { ...ttl, timeoutMs: 8_000 })),
+    await begun(client.lock("job", { ...ttl, signal: giveUp.signal })),
+    await begun(closing.lock("job", ttl)),
+  ];
+  await outage(10_000);
+  t.not(await cluster.codeOf(client.lock("job")), "done", "a failed first contact is reported");
+  giveUp.abort();
+  closing.close();
+  const codes = [];
+  for (const { call } of others) codes.push(await cluster.codeOf(call));
+  t.match(codes, ["timeout", "timeout", /^(?!done)/]);
   t.ok(holder.lost.aborted);
-  for (const { leaseId } of bench.stored.values()) bench.end(leaseId);
-  bench.refusal = undefined;
-  await bench.run(1_000);
-  t.equal(got.length, 1);
-  await got[0]?.release();
-  await bench.run(1);
-  t.same(
-    got.map((lock) => lock.isHeld),
-    [false, true],
-  );
+  recover();
+  t.ok((await ended(patient.call)).isHeld);
+});
 
-  const closed = failureOf(bench.locks().lock("job"));
-  await bench.run(1);
-  bench.refusal = HERE;
-  await bench.run(30_000);
-  bench.isClosed = true;
-  await bench.run(1_000);
-  t.equal(await closed, "no_leader");
+t.test("an unconfirmed lock is lost in time, but no loss is reported after a release", async (t) => {
+  const { client, ended, outage } = setUp(t);
+  const other = await ended(client.lock("other", { ttlMs: 1_000 }));
+  await ended(other.release());
+  const lost = await ended(client.lock("job", { ttlMs: 1_000 }));
+  await outage(980);
+  t.same([lost.isHeld, lost.lost.aborted, other.lost.aborted], [false, true, false]);
+});
+
+t.test("a lock needs a name, and is not requested once the caller has given up", async (t) => {
+  const { cluster, client, ended } = setUp(t);
+  t.equal(await cluster.codeOf(client.lock("")), "bad_request");
+  t.equal(await cluster.codeOf(client.lock("job", { signal: AbortSignal.abort() })), "timeout");
+  t.same((await ended(client.leases())).leases, []);
+});
+
+t.test("a claim keeps its place when it is repeated, and leaves when its last wait ends", async (t) => {
+  const { cluster, client, ended, grant, waiters, begun } = setUp(t);
+  const [mine, rival] = [await grant(), await grant()];
+  const held = await ended(client.claimLock("job", rival));
+  t.equal((await ended(client.claimLock("job", rival)))?.token, held?.token);
+  const giveUp = new AbortController();
+  const first = await begun(client.claimLock("job", mine, { waitMs: 50_000, signal: giveUp.signal }));
+  const retry = await begun(client.claimLock("job", mine, { waitMs: 1_000 }));
+  giveUp.abort();
+  t.equal(await cluster.codeOf(first.call), "timeout");
+  t.equal(await waiters(), 1, "the retry stays");
+  t.equal(await ended(retry.call), undefined);
+  t.equal(await waiters(), 0);
+});
+
+t.test("a claim fails at once when its lease ends, also without a wait", async (t) => {
+  const { cluster, client, ended, grant, begun } = setUp(t);
+  const mine = await grant();
+  await ended(client.lock("job"));
+  const waiting = await begun(client.claimLock("job", mine, { waitMs: 600_000 }));
+  await ended(client.revokeLease(mine));
+  t.equal(await cluster.codeOf(waiting.call), "lease_not_found");
+  t.equal(await cluster.codeOf(client.claimLock("job", mine)), "lease_not_found");
+});
+
+t.test("a restore does not bring back a released lock, whichever interface held it", async (t) => {
+  const { client, ended, grant } = setUp(t);
+  const leaseId = await grant();
+  const keys = [
+    `a/${leaseId.toString(16)}`,
+    `b/${leaseId.toString(16)}.5`,
+    `c/${leaseId.toString(16).padStart(16, "0")}`,
+  ];
+  const { revision } = await ended(
+    client.putAll([...keys, "plain"].map((key) => [key, "", { leaseId }] as const)),
+  );
+  await ended(client.deleteRange({ prefix: "" }));
+  const restore = async () => {
+    for await (const _ of (await client.restore({ prefix: "", from: revision })).apply());
+  };
+  await ended(restore());
+  t.same(
+    (await ended(client.range())).items.map(({ key }) => text(key)),
+    ["plain"],
+  );
 });

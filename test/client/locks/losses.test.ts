@@ -2,6 +2,7 @@ import t from "tap";
 import type { Client } from "../../../src/client/client.ts";
 import type { Leadership } from "../../../src/client/locks/leadership.ts";
 import type { WatchOptions } from "../../../src/client/options.ts";
+import { Watches } from "../../../src/client/watches/watches.ts";
 import { failure, KvdError } from "../../../src/core/base/errors.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 
@@ -83,20 +84,21 @@ t.test("a holder learns of that also if the other lease has the same TTL", async
   t.ok(second.isHeld);
 });
 
-t.test("of many tries one wins, and the others never stand in the queue", async (t) => {
+t.test("of many tries one wins, and a try for a lock that is taken writes nothing", async (t) => {
   const { client, ended } = oneNode();
-  const { token } = await ended(client.lock("job/below"));
+  await ended(client.lock("job/below"));
   const tries = await ended(Promise.all(Array.from({ length: 20 }, () => client.tryLock("job"))));
   const { leaseId } = await ended(client.grantLease({ ttlMs: 9000 }));
+  const { waiters, revision } = await ended(client.lockHolder("job"));
   t.equal(await ended(client.claimLock("job", leaseId)), undefined);
-  t.equal(tries.filter(Boolean).length, 1);
-  t.equal((await ended(client.get("job"))).revision, token + 1);
+  t.same([tries.filter(Boolean).length, waiters], [1, 0]);
+  t.equal((await ended(client.get("job"))).revision, revision);
 });
 
 t.test("a holder that may not watch its key loses the lock, and lets its lease expire", async (t) => {
   const { client, ended } = oneNode();
   const refusal = new KvdError(failure("forbidden", "not_applied", "the rights have changed"));
-  const refusing = t.capture(client, "watch", () => {
+  const refusing = t.capture(Watches.prototype, "begin", () => {
     throw refusal;
   });
   const held = await ended(client.lock("job", { ttlMs: 5000 }));
@@ -104,16 +106,6 @@ t.test("a holder that may not watch its key loses the lock, and lets its lease e
   t.notOk(held.isHeld);
   refusing.restore();
   t.ok((await ended(client.lock("job", { timeoutMs: 20_000 }))).isHeld);
-});
-
-t.test("of many tries one wins also where a range cannot be compared", async (t) => {
-  const { client, ended } = oneNode();
-  t.capture(client, "txn", () =>
-    Promise.reject(new KvdError(failure("too_large", "not_applied", "too many keys"))),
-  );
-  const tries = await ended(Promise.all([1, 2, 3].map(() => client.tryLock("job"))));
-  t.equal(tries.filter(Boolean).length, 1);
-  t.equal((await ended(client.range())).items.length, 1, "the others have left the queue");
 });
 
 t.test("a claim and a reported holder have a fence, which ends with the lock", async (t) => {
@@ -133,17 +125,17 @@ t.test("a claim and a reported holder have a fence, which ends with the lock", a
 
 t.test("an outage as a watch begins ends neither a lock nor the wait for it", async (t) => {
   const { cluster, client, ended, node } = oneNode();
-  const watch = client.watch.bind(client);
-  const failing = t.capture(client, "watch", (options: WatchOptions) => {
+  const { begin } = Watches.prototype;
+  const failing = t.capture(Watches.prototype, "begin", function (this: Watches, options: WatchOptions) {
     node(1).host.pause();
     cluster.scheduler.after(20_000, () => node(1).host.resume());
-    return watch(options);
+    return begin.call(this, options);
   });
   const held = await ended(client.lock("job", { ttlMs: 120_000 }));
   failing.restore();
   await cluster.runFor(25_000);
   t.ok(held.isHeld);
-  const timingOut = t.capture(client, "watch", () => {
+  const timingOut = t.capture(Watches.prototype, "begin", () => {
     throw new KvdError(failure("unavailable", "not_applied", "no node answers"));
   });
   const next = client.lock("job");

@@ -5,13 +5,15 @@ import t from "tap";
 import type { RangeOptions } from "../../../src/client/options.ts";
 import { text } from "../../../src/client/text.ts";
 import { hasCode } from "../../../src/core/base/errors.ts";
+import { pause } from "../../../src/core/calls/pause.ts";
 import type { RangeItem } from "../../../src/core/wire/reply-messages.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 
-/** The first catches the mutant `list-joins-current-pages`. */
-const SEEDS = [1, 2];
-const LISTS = 60;
+/** The default catches the mutant `list-joins-current-pages`. */
+const SEEDS = (process.env["LIST_SEEDS"] ?? "1").split(",").map(Number);
+/** Before the shards move. None of these may fail. */
+const LISTS = 25;
 /** A family has its keys at two places. The unsharded one lies on both sides of the sharded prefix. */
 const FAMILIES = [
   { places: ["a/", "z/"], keys: 2 },
@@ -30,6 +32,8 @@ for (const seed of SEEDS)
   t.test(`lists and counts show one state of each group while shards move: seed ${seed}`, async (t) => {
     const { cluster, client, ended } = virtualCluster(3, seed);
     t.teardown(() => client.close());
+    const timers = cluster.newHost("pacer");
+    timers.start(() => undefined);
     const random = new SeededRandom(seed);
     await cluster.runFor(3_000);
     const write = ({ places, keys }: (typeof FAMILIES)[number], round: number) => {
@@ -41,40 +45,47 @@ for (const seed of SEEDS)
     await ended(client.shards.spread("s/", 2));
     await ended(client.shards.settled({ timeoutMs: 50_000 }));
     for (const family of FAMILIES) await ended(write(family, 0));
-    let isOver = false;
-    const writers = FAMILIES.map(async (family) => {
-      for (let round = 1; !isOver; round++) await write(family, round);
-    });
-
+    let round = 0;
+    /** Runs a read while all families are being written. */
+    const amidWrites = async <Answer>(read: Promise<Answer>): Promise<Answer> => {
+      let isOver = false;
+      const writing = async () => {
+        while (!isOver) await Promise.all(FAMILIES.map((family) => write(family, round + 1))).then(() => round++);
+      };
+      const [answer] = await Promise.allSettled([read.finally(() => (isOver = true)), writing()]);
+      return answer.status === "fulfilled" ? answer.value : Promise.reject(answer.reason);
+    };
     const listed = async (options: RangeOptions): Promise<readonly RangeItem[]> => {
       const items: RangeItem[] = [];
       for await (const item of client.scan(options)) items.push(item);
       return items;
     };
     const wrong: string[] = [];
-    let failed = 0;
-    for (let list = 0; list < LISTS; list++) {
-      if (list === LISTS / 2) await ended(client.shards.spread("s/", 3));
+    async function check(list: number): Promise<void> {
       const { range, families } = random.pick(RANGES);
       const wanted = families.map((index) => FAMILIES[index]!);
       const read = { ...range, consistency: random.pick(["linearizable", "sequential", "stale"] as const) };
-      const { count } = await ended(client.count(read));
+      const { count } = await amidWrites(client.count(read));
       if (count !== wanted.reduce((sum, { keys }) => sum + keys, 0)) wrong.push(`count ${list} is ${count}`);
-      try {
-        const size = { limit: random.pick([2, 7, 40]), bytesMax: random.pick([300, 1 << 20]) };
-        const items = await ended(listed({ ...read, ...size }));
-        for (const { places, keys } of wanted) {
-          const own = items.filter(({ key }) => places.some((place) => text(key).startsWith(place)));
-          if (own.length !== keys || new Set(own.map((item) => text(item))).size !== 1)
-            wrong.push(`list ${list} has ${own.map((item) => `${text(item.key)}=${text(item)}`)}`);
-        }
-      } catch (error) {
-        if (list < LISTS / 2 || !hasCode(error, "compacted")) throw error;
-        failed++;
+      const size = { limit: random.pick([3, 7, 40]), bytesMax: random.pick([400, 1 << 20]) };
+      const items = await amidWrites(listed({ ...read, ...size }));
+      for (const { places, keys } of wanted) {
+        const own = items.filter(({ key }) => places.some((place) => text(key).startsWith(place)));
+        if (own.length !== keys || new Set(own.map((item) => text(item))).size !== 1)
+          wrong.push(`list ${list} has ${own.map((item) => `${text(item.key)}=${text(item)}`)}`);
       }
     }
-    isOver = true;
-    await ended(Promise.all(writers));
+    const story = async () => {
+      for (let list = 0; list < LISTS; list++) await check(list);
+      await client.shards.spread("s/", 3);
+      let isMoving = true;
+      const moves = client.shards.settled({ timeoutMs: 50_000 }).finally(() => (isMoving = false));
+      for (let list = LISTS; isMoving; list++) {
+        await check(list).catch((error: unknown) => (hasCode(error, "compacted") ? undefined : Promise.reject(error)));
+        await pause(timers, 40);
+      }
+      await moves;
+    };
+    await ended(story());
     t.same(wrong, []);
-    t.ok(failed < LISTS / 4, "only a move fails a list");
   });

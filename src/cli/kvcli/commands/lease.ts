@@ -1,8 +1,8 @@
 import type { FreshAnswer } from "../../../client/replies.ts";
-import { notFound } from "../../../core/base/program-error.ts";
-import { etcdLeaseId, showEtcdLeaseId } from "../../../core/kv/lease-id.ts";
 import { LEASES_REPLY_MAX } from "../../../core/base/limits.ts";
+import { notFound } from "../../../core/base/program-error.ts";
 import { allLeases } from "../../../core/calls/lease-lists.ts";
+import { etcdLeaseId, showEtcdLeaseId } from "../../../core/kv/lease-id.ts";
 import type { LeaseItem } from "../../../core/wire/reply-messages.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";

@@ -1,10 +1,12 @@
 import { existsSync, statSync } from "node:fs";
+import { hostname } from "node:os";
 import type { Options } from "yargs";
 import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import type { Client } from "../../../client/client.ts";
 import type { Holder } from "../../../client/replies.ts";
 import { notFound, ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { durationMs } from "../../../core/base/text/duration.ts";
+import { ownAccount } from "../../../system/io/kernel/credentials.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { EndSignals } from "../../../system/processes/signals.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
@@ -50,8 +52,11 @@ export const lockCommand: Command = {
       type: "string",
       describe: "give up after this time, or immediately if 0; by default wait indefinitely",
     },
-    value: { type: "string", describe: "a value that describes the holder; - reads stdin, @FILE a file" },
-    show: { type: "boolean", describe: "only show the holder; exit code 1 if there is none" },
+    value: {
+      type: "string",
+      describe: "describes the holder; - reads stdin, @FILE a file [USER@HOST pid PID]",
+    },
+    show: { type: "boolean", describe: "only show the holder and the waiters; exit code 1 if there is none" },
   },
   examples: [
     ["$0 lock backup -- ./backup.sh", "prevent concurrent backups, and return the script's exit code"],
@@ -62,7 +67,7 @@ export const lockCommand: Command = {
     ],
     ["$0 lock backup", "prints the fencing token, and holds the lock until Ctrl-D or Ctrl-C"],
     ["$0 lock backup --until-signal >token &", "hold it in the background; kill $! releases it"],
-    ["$0 lock backup --show", "show the holder and the number of waiters"],
+    ["$0 lock backup --show", "show who holds the lock, and who waits"],
   ],
   run: lock,
 };
@@ -80,8 +85,10 @@ async function lock(run: Run): Promise<Result | ExitCode> {
   const words = heldWordsOf(run, { name });
   const wait = waitOf(run);
   const text = run.args.optionalText("value");
-  const value = text === undefined ? undefined : await readValue(run, text);
-  const options = { ...newTtlOf(run.args), ...(value === undefined ? {} : { value }) };
+  const options = {
+    ...newTtlOf(run.args),
+    value: text === undefined ? ownName() : await readValue(run, text),
+  };
   return holdDuring(run, words, async (client, signal) => {
     const got =
       wait === 0
@@ -99,6 +106,11 @@ async function lock(run: Run): Promise<Result | ExitCode> {
     if (words.length === 0) printResult(run, acquiredResult(name, got));
     return { title: `the lock ${name}`, lock: got, release: () => got.release() };
   });
+}
+
+/** Such as `ann@db1 pid 4711`. */
+function ownName(): string {
+  return `${ownAccount()?.username ?? process.getuid?.()}@${hostname()} pid ${process.pid}`;
 }
 
 /** Undefined means no limit. */
@@ -124,14 +136,25 @@ function acquiredResult(
 }
 
 async function showHolder(client: Client, name: string): Promise<Result> {
-  const { holder, waiters, revision } = await client.lockHolder(name);
+  const { holder, waiters, waiting, revision } = await client.lockHolder(name);
+  const lines = waiting.map(({ key, value }) => `${showKey(key)}  waiting  ${showKey(value)}\n`);
   return {
     kind: "lock",
-    json: { name, holder: jsonHolder(holder), waiters, revision },
+    json: {
+      name,
+      holder: jsonHolder(holder),
+      waiters,
+      waiting: waiting.map(({ key, leaseId, value }) => ({
+        ...jsonBytes("key", key),
+        lease: leaseId,
+        ...jsonBytes("value", value),
+      })),
+      revision,
+    },
     text:
       holder === undefined
         ? ""
-        : `${showKey(holder.key)}  token=${holder.token}  waiters=${waiters}  ${showKey(holder.value)}\n`,
+        : `${showKey(holder.key)}  token=${holder.token}  waiters=${waiters}  ${showKey(holder.value)}\n${lines.join("")}`,
     value: holder === undefined ? "" : `${holder.token}\n`,
     status: holder === undefined ? EXIT_CODES.negative : EXIT_CODES.done,
   };

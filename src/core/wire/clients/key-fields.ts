@@ -106,6 +106,7 @@ export function rangeBody(request: RequestOf<"range">): kvd.RangeRequest.$Proper
     since: request.since ?? null,
     recordsOnly: request.recordsOnly ?? null,
     pinned: request.pinned ?? null,
+    queue: request.queue ?? null,
     usage: request.usage === undefined ? null : encodeShape(USAGE_QUESTION, request.usage),
   };
   return { id, timeoutMs, ...page, ...consistencyBody(consistency) };
@@ -127,6 +128,9 @@ export function readRangeRequest(reader: protobuf.Reader): Request {
     ...(body.compares && { since: countField(body.since, "revision") }),
     ...(body.recordsOnly && { recordsOnly: true as const }),
     ...(body.pinned && { pinned: true as const }),
+    ...(body.queue && {
+      queue: { token: countField(body.queue.token ?? 0, "token"), isEtcd: !!body.queue.isEtcd },
+    }),
     ...(body.usage.length > 0 && { usage: shapeField(USAGE_QUESTION, body.usage) }),
     consistency: consistencyField(body),
     ...(body.revision === 0 ? {} : { revision: positiveField(body.revision, "revision") }),

@@ -1,21 +1,16 @@
-import { equalBytes } from "../../../core/base/bytes.ts";
-import { throughOutages } from "../../../core/calls/outages.ts";
+import { is, when } from "../../../core/calls/lock-queue.ts";
 import type { TxnStep } from "../../../core/kv/arguments/operation-parts.ts";
-import { decode } from "../../../system/etcd-protocol/codec.ts";
 import { EtcdError, etcdError } from "../../../system/etcd-protocol/errors.ts";
 import type { LeaderKey } from "../../../system/etcd-protocol/messages.generated.ts";
-import { ifCreatedAt, Queue } from "./queue.ts";
+import { keyValueOf, queueOf, win } from "./queue.ts";
 import type { EtcdApi, EtcdCall, Service } from "./service.ts";
 
 /** etcd's Election service. Candidates queue under the election name, and the first is the leader. */
 export function electionService(api: EtcdApi): Service<"Election"> {
   return {
-    async Campaign({ name, lease: named, value }, call) {
-      const { key, createRevision, lease, revision } = await new Queue(name, api, call).win(named, value);
-      return {
-        header: call.header(revision),
-        leader: { name, key, rev: createRevision, lease },
-      };
+    async Campaign(request, call) {
+      const { key, token, lease, revision } = await win(request, api, call);
+      return { header: call.header(revision), leader: { name: request.name, key, rev: token, lease } };
     },
 
     async Proclaim({ leader, value }, call) {
@@ -32,25 +27,14 @@ export function electionService(api: EtcdApi): Service<"Election"> {
     },
 
     async Leader({ name }, call) {
-      const { kv, revision } = await new Queue(name, api, call).first();
-      if (kv === undefined) throw new EtcdError("Unknown", "election: no leader");
-      return { header: call.header(revision), kv };
+      const { holder, revision } = await queueOf(name, api, call).holder();
+      if (holder === undefined) throw new EtcdError("Unknown", "election: no leader");
+      return { header: call.header(revision), kv: keyValueOf(holder) };
     },
 
     async *Observe({ name }, call) {
-      const queue = new Queue(name, api, call);
-      while (!call.signal.aborted) {
-        const { kv, revision } = await throughOutages(() => queue.first(), api.timers, call.signal);
-        if (kv !== undefined) yield { header: call.header(revision), kv };
-        // If the queue is empty, the first key added becomes the leader.
-        let leader = kv?.key;
-        for await (const change of queue.changes(leader, revision)) {
-          leader ??= change.key;
-          if (!equalBytes(change.key, leader)) continue;
-          if (!change.isPut) break;
-          yield { header: call.header(change.revision), kv: decode("Event", change.event).kv };
-        }
-      }
+      for await (const { holder, revision } of queueOf(name, api, call).holders(call.signal, true))
+        if (holder !== undefined) yield { header: call.header(revision), kv: keyValueOf(holder) };
     },
   };
 }
@@ -61,7 +45,6 @@ function asLeader(leader: LeaderKey | undefined, call: EtcdCall, step: (key: Uin
   const { key, rev } = leader;
   if (key.length === 0) throw etcdError("emptyKey");
   // Revision 0 would match a missing key, whereas the maximum revision never matches.
-  return call.port.execute(
-    ifCreatedAt(key, rev > 0 && Number.isSafeInteger(rev) ? rev : Number.MAX_SAFE_INTEGER, step(key)),
-  );
+  const token = rev > 0 && Number.isSafeInteger(rev) ? rev : Number.MAX_SAFE_INTEGER;
+  return call.port.execute({ kind: "txn", ...when([is(key, "create-revision", token)], step(key)) });
 }

@@ -1,8 +1,8 @@
 import { Readable } from "node:stream";
 import { hasCode } from "../../../core/base/errors.ts";
 import { LEASES_REPLY_MAX, TTL_MS_MAX } from "../../../core/base/limits.ts";
-import type { Question } from "../../../core/calls/question.ts";
 import { allLeases, withAllKeys } from "../../../core/calls/lease-lists.ts";
+import type { Question } from "../../../core/calls/question.ts";
 import { leaseOwner, mayRead } from "../../../core/kv/access/rights.ts";
 import { etcdLeaseId, leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import type { LeaseItem } from "../../../core/wire/reply-messages.ts";

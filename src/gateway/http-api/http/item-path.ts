@@ -1,4 +1,4 @@
-import { contenderKey } from "../../../client/locks/contenders.ts";
+import { lockKey } from "../../../core/kv/lock-key.ts";
 import { badRequest } from "./http-error.ts";
 import { checkedKey } from "./keys.ts";
 import { percentDecoded } from "./octets.ts";
@@ -32,7 +32,7 @@ export function lockNameOf(remainder: string): Uint8Array {
   const name = percentDecoded(remainder, "+");
   if (name === undefined) throw badRequest("a % in the path must be followed by two hexadecimal digits");
   if (name.length === 0) throw badRequest("the path must include a name");
-  checkedKey(contenderKey(name, 1), "");
+  checkedKey(lockKey(name, 1), "");
   return name;
 }
 

@@ -1,5 +1,5 @@
 import { requestOptionsOf } from "../../../client/arguments/deadline.ts";
-import type { Claim, DeleteReply } from "../../../client/replies.ts";
+import type { Claim } from "../../../client/replies.ts";
 import { hasCode } from "../../../core/base/errors.ts";
 import { HttpError } from "../http/http-error.ts";
 import type { Context } from "../http/route.ts";
@@ -79,43 +79,5 @@ async function claimWhileHeld(context: Context, wanted: Wanted, leaseId: number)
     return claimed;
   } finally {
     held.stop();
-  }
-}
-
-/**
- * Rewrites a holder's key, so that the request that created it can no longer remove it, if that one was abandoned and is
- * still running. Returns false if the key is gone.
- */
-export async function takeOver(
-  { client, timing }: Context,
-  key: Uint8Array,
-  token: number,
-): Promise<boolean> {
-  const rewrite = { put: key, keepValue: true, keepLease: true } as const;
-  try {
-    return (await client.txn({ if: [{ key, createRevision: token }], do: [rewrite] }, timing)).succeeded;
-  } catch (error) {
-    // A full store must not cost a holder its lock.
-    if (hasCode(error, "no_space")) return true;
-    throw error;
-  }
-}
-
-/**
- * Deletes a contender's key, if it exists. The delete is conditional on a read that ends when the caller disconnects, so an
- * abandoned request cannot release a later acquisition.
- */
-export async function release(
-  { client, timing, change }: Context,
-  key: Uint8Array,
-): Promise<DeleteReply | undefined> {
-  for (;;) {
-    const { record } = await client.get(key, timing);
-    if (record === undefined) return undefined;
-    try {
-      return await client.delete(key, { ...change, ifRevision: record.modRevision });
-    } catch (error) {
-      if (!hasCode(error, "condition_failed")) throw error;
-    }
   }
 }

@@ -1,6 +1,6 @@
-import { contenderInterval, contenderKey } from "../../../client/locks/contenders.ts";
+import { hasCode } from "../../../core/base/errors.ts";
 import { TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
-import { mayRead } from "../../../core/kv/access/rights.ts";
+import { lockKey, queueKeys } from "../../../core/kv/lock-key.ts";
 import { json, plainJson } from "../http/answer.ts";
 import { CHANGE_PARAMETERS, READ_PARAMETERS } from "../http/common-parameters.ts";
 import { fenceText } from "../http/fence-header.ts";
@@ -9,11 +9,12 @@ import { lockNameOf } from "../http/item-path.ts";
 import { JSON_MEDIA_TYPE, JsonFields, preferredType } from "../http/json-fields.ts";
 import { checkedValue } from "../http/keys.ts";
 import { octetsField } from "../http/octets.ts";
-import type { Answer, Input, Plan, Route } from "../http/route.ts";
-import { COUNT, FLAG, jsonContent, object, octets, orNull, TEXT } from "../http/schemas.ts";
+import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
+import { COUNT, FLAG, jsonContent, list, object, octets, orNull, TEXT } from "../http/schemas.ts";
 import { ENVELOPE_BYTES } from "../simple/simple-writes.ts";
-import { claim, type LockLease, release, takeOver } from "./lock-claim.ts";
+import { claim, type LockLease } from "./lock-claim.ts";
 import { observed, seen } from "./lock-events.ts";
+import { release, releaseOnce } from "./lock-release.ts";
 
 const EVENTS_TYPE = "text/event-stream";
 const WAIT_MS_MAX = 60_000;
@@ -34,10 +35,11 @@ const SEEN = {
   ...octets("key"),
   ...octets("value"),
 } as const;
+const WAITER = object({ lease: COUNT, ...octets("key"), ...octets("value") });
 const SEEN_CONTENT = {
   describe: "the holder; held is false and fencing_token null when there is none",
   content: {
-    "application/json": object({ ...SEEN, waiters: COUNT, revision: COUNT }),
+    "application/json": object({ ...SEEN, waiters: COUNT, waiting: list(WAITER), revision: COUNT }),
     [EVENTS_TYPE]: TEXT,
   },
 };
@@ -58,7 +60,7 @@ const LOCKS: Words = {
   path: "/v1/locks/*",
   tag: "locks",
   name: "the lock's name, percent-encoded; slashes need no encoding",
-  get: "Returns the holder and the number of waiters; with Accept: text/event-stream, an event on every change.",
+  get: "Returns the holder and the waiters; with Accept: text/event-stream, an event on every change.",
   claim: "Acquires the lock with a lease. With wait, requests are queued in order of arrival.",
   keep: "Renews the lease and reports whether it holds the lock. The holder may update the value.",
   release: "Releases the lock, or leaves its queue.",
@@ -67,7 +69,7 @@ const ELECTIONS: Words = {
   path: "/v1/elections/*",
   tag: "elections",
   name: "the election's name, percent-encoded; slashes need no encoding",
-  get: "Returns the leader and the number of waiters; with Accept: text/event-stream, an event on every change.",
+  get: "Returns the leader and the waiters; with Accept: text/event-stream, an event on every change.",
   claim: "Campaigns in the election with a lease, and responds once elected.",
   keep: "Renews the lease and reports whether it is the leader. The leader may proclaim a new value.",
   release: "Resigns, or leaves the queue of candidates.",
@@ -142,13 +144,24 @@ function routesOf(words: Words): readonly Route[] {
           max: Number.MAX_SAFE_INTEGER,
           describe: "the holder's or waiter's lease; this request does not revoke it",
         },
+        {
+          name: "fencing_token",
+          kind: "integer",
+          min: 1,
+          max: Number.MAX_SAFE_INTEGER,
+          describe: "the acquisition to end; needed if the lease has released this name without it before",
+        },
         ...CHANGE_PARAMETERS,
       ],
       bodyBytesMax: ENVELOPE_BYTES,
       document: {
         ...document,
         summary: words.release,
-        replies: { 200: jsonContent("done", object({ lease: COUNT, revision: COUNT })), 404: NO_PLACE },
+        replies: {
+          200: jsonContent("done", object({ lease: COUNT, revision: COUNT })),
+          404: NO_PLACE,
+          409: jsonContent("the request needs a fencing_token or an Idempotency-Key", object({})),
+        },
       },
       plan: planRelease,
     },
@@ -163,8 +176,13 @@ function planGet({ remainder, headers }: Input): Plan {
   return {
     touches,
     act: async ({ client, read }) => {
-      const { holder, waiters, revision } = await client.lockHolder(name, read("linearizable"));
-      return answerWithoutNode({ ...seen(holder), waiters, revision }, revision);
+      const { holder, waiters, revision, ...queue } = await client.lockHolder(name, read("linearizable"));
+      const waiting = queue.waiting.map(({ key, leaseId, value }) => ({
+        lease: leaseId,
+        ...octetsField("key", key),
+        ...octetsField("value", value),
+      }));
+      return answerWithoutNode({ ...seen(holder), waiters, waiting, revision }, revision);
     },
   };
 }
@@ -197,24 +215,27 @@ async function planKeep({ remainder, body }: Input): Promise<Plan> {
   const value = given === undefined ? undefined : checkedValue(given);
   return {
     touches: [...touchesOf("read", name), ...touchesOf("write", name)],
-    act: async (context) => {
-      const { client, timing, change } = context;
-      const { ttlMs } = await client.keepLeaseAlive(leaseId, timing);
-      const key = contenderKey(name, leaseId);
-      const { record } = await client.get(key, timing);
-      if (record?.leaseId !== leaseId) throw notQueued(leaseId);
-      const { holder, revision } = await client.lockHolder(name, timing);
-      const token = record.createRevision;
-      const held = holder?.token === token;
+    act: async ({ client, timing, change }) => {
+      const { ttlMs, revision } = await client.keepLeaseAlive(leaseId, timing);
+      const key = lockKey(name, leaseId);
+      const held = await client
+        .lockQueue(name, timing)
+        .confirm(key)
+        .catch((error: unknown) =>
+          Promise.reject(hasCode(error, "lease_not_found") ? notQueued(leaseId) : error),
+        );
       // A waiter gets no fencing token. A fence checks only the key's record, so with a token the waiter could write
       // while another client holds the lock.
-      const kept = { held, fencing_token: held ? token : null, lease: leaseId, ttl_ms: ttlMs };
-      if (value === undefined) {
-        if (held && record.version === 1 && !(await takeOver(context, key, token))) throw notQueued(leaseId);
-        return answerWithoutNode({ ...kept, revision }, revision);
-      }
+      const kept = {
+        held: held !== undefined,
+        fencing_token: held?.token ?? null,
+        lease: leaseId,
+        ttl_ms: ttlMs,
+      };
+      const seenAt = held?.revision ?? revision;
+      if (value === undefined) return answerWithoutNode({ ...kept, revision: seenAt }, seenAt);
       if (!held) throw new HttpError(409, "fenced", "another client is the holder; nothing was changed");
-      const reply = await client.put(key, value, { ...change, leaseId, fence: { key, token } });
+      const reply = await client.put(key, value, { ...change, leaseId, fence: { key, token: held.token } });
       return json({ ...kept, revision: reply.revision }, reply);
     },
   };
@@ -224,15 +245,19 @@ function planRelease({ remainder, query, headers }: Input): Plan {
   const name = lockNameOf(remainder);
   const leaseId = query.lease("lease");
   if (leaseId === undefined) throw badRequest("no lease specified; add ?lease=ID");
+  const token = query.integer("fencing_token", 1, Number.MAX_SAFE_INTEGER);
+  const key = lockKey(name, leaseId);
+  const released = async (context: Context) => {
+    if (token !== undefined) return release(context, key, token);
+    if (headers["idempotency-key"] === undefined) return releaseOnce(context, key);
+    const reply = await context.client.delete(key, context.change);
+    return reply.deleted ? reply : undefined;
+  };
   return {
     touches: touchesOf("write", name),
     act: async (context) => {
-      const { client, change, rights } = context;
-      const key = contenderKey(name, leaseId);
-      // With an idempotency key, a request and its retry are executed only once anyway. A condition needs a read.
-      const isUnconditional = headers["idempotency-key"] !== undefined || (rights && !mayRead(rights, key));
-      const reply = await (isUnconditional ? client.delete(key, change) : release(context, key));
-      if (!reply?.deleted) throw notQueued(leaseId);
+      const reply = await released(context);
+      if (reply === undefined) throw notQueued(leaseId);
       return json({ lease: leaseId, revision: reply.revision }, reply);
     },
   };
@@ -251,7 +276,8 @@ function lockLeaseOf(fields: JsonFields): LockLease {
 }
 
 function touchesOf(access: "read" | "write", name: Uint8Array): Plan["touches"] {
-  return [{ access, ...contenderInterval(name) }];
+  const { start, end } = queueKeys(name);
+  return [{ access, start, end }];
 }
 
 /** The response identifies no node, because it combines several replies. */

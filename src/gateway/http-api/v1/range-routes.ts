@@ -52,7 +52,11 @@ export const RANGE_ROUTES: readonly Route[] = [
         kind: "bytes",
         describe: "the pagination cursor: the last key of the previous page",
       },
-      { name: "pins", kind: "text", describe: "set by the link to the next page of sharded keys: the revision of each group" },
+      {
+        name: "pins",
+        kind: "text",
+        describe: "set by the link to the next page of sharded keys: the revision of each group",
+      },
       {
         name: "limit",
         kind: "integer",
@@ -77,8 +81,7 @@ export const RANGE_ROUTES: readonly Route[] = [
       summary: `Lists the records of a range in ascending order: a page, or with Accept: ${LINES_TYPE} all of them, one per line.`,
       replies: {
         200: {
-          describe:
-            "a page of results, with a link to the next page of the same state",
+          describe: "a page of results, with a link to the next page of the same state",
           content: {
             "application/json": {
               anyOf: [
@@ -187,7 +190,8 @@ function nextLink({ query, now }: Input, { items, more, pins }: RangePage): stri
   // A relative time would resolve to a later time on each page.
   const at = query.pointInTime("at", now);
   if (at !== undefined) parameters.set("at", at.toISOString());
-  if (pins !== undefined) parameters.set(typeof pins === "number" ? "revision" : "pins", formatRevisions(pins));
+  if (pins !== undefined)
+    parameters.set(typeof pins === "number" ? "revision" : "pins", formatRevisions(pins));
   parameters.set("after_b64", base64Text(last.key));
   return `/v1/kv?${parameters}`;
 }
@@ -204,7 +208,8 @@ async function streamed(
   limit: number,
 ): Promise<Answer> {
   const pages = client.pages({ ...options, limit: Math.min(limit, PAGE_KEYS) });
-  const read = async (): Promise<RangePage> => present((await pages.next()).value ?? undefined, "the range has more keys");
+  const read = async (): Promise<RangePage> =>
+    present((await pages.next()).value ?? undefined, "the range has more keys");
   // Errors before the first line can still set the HTTP status.
   let page = await read();
   async function* lines(): AsyncIterable<string> {

@@ -1,3 +1,4 @@
+import { hostname, userInfo } from "node:os";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
@@ -49,8 +50,13 @@ t.test("a lock that another holds is waited for, or not", async (t) => {
   const shown = await kvcli("lock", "busy", "--show", "-o", "json");
   t.match(JSON.parse(shown.stdout), { holder: { token: lock.token, value: "test" }, waiters: 0 });
   t.match((await kvcli("lock", "busy", "--show")).stdout, `token=${lock.token}  waiters=0  test\n`);
+  const waiting = kvcli("lock", "busy", "--wait", "1m", "--", "true");
+  await until("it waits", async () => (await client.lockHolder("busy")).waiters === 1);
+  const who = `${userInfo().username}@${hostname()} pid ${process.pid}`;
+  t.match((await kvcli("lock", "busy", "--show")).stdout, `  waiting  ${who}\n`);
+  t.match(JSON.parse((await kvcli("lock", "busy", "--show", "-o", "json")).stdout).waiting, [{ value: who }]);
   await lock.release();
-  t.match(await kvcli("lock", "busy", "--wait", "1m", "--", "true"), { status: 0 });
+  t.match(await waiting, { status: 0 });
 });
 
 t.test("a command whose lock is lost is ended, and the status says so", async (t) => {

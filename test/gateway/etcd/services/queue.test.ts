@@ -1,7 +1,7 @@
 import t, { type Test } from "tap";
 import { bytesOf } from "../../../../src/client/arguments/key-bytes.ts";
 import type { Client } from "../../../../src/client/client.ts";
-import { Queue, unlock } from "../../../../src/gateway/etcd/services/queue.ts";
+import { win } from "../../../../src/gateway/etcd/services/queue.ts";
 import { sharedEtcdApi } from "../../../framework/etcd/shared-etcd-api.ts";
 import { textOf } from "../../../framework/etcd/watcher.ts";
 import { SimulatedEtcdApi } from "./simulated-etcd-api.ts";
@@ -13,13 +13,13 @@ async function grant(client: Client, leaseId: number): Promise<bigint> {
   return BigInt((await client.grantLease({ ttlMs: 600_000, leaseId })).leaseId);
 }
 
-/** Runs `cause`, and waits until the key is put or deleted. */
+/** Runs `cause`, and waits until a key with the prefix is put or deleted. */
 async function changeOf<Result>(
   client: Client,
-  key: string,
+  prefix: string,
   cause: () => Result,
 ): Promise<{ result: Result }> {
-  const watch = client.watch({ key });
+  const watch = client.watch({ prefix });
   await watch.started;
   const result = cause();
   for await (const _ of watch) break;
@@ -48,14 +48,12 @@ t.test("a waiter that leaves gives up its place, and one whose lease has ended g
   const { key } = await etcd.call("Lock.Lock", { name });
   t.match(await client.get(key), { record: { leaseId: Number.parseInt(textOf(key).slice(4), 16) } });
   const leaving = new AbortController();
-  const wait = (options = {}) =>
-    changeOf(client, keyOf(lease), () =>
-      etcd.call("Lock.Lock", { name, lease }, options).catch((error) => error),
-    );
+  const wait = (options: object, prefix = keyOf(lease)) =>
+    changeOf(client, prefix, () => etcd.call("Lock.Lock", { name, lease }, options).catch((error) => error));
   await wait({ signal: leaving.signal });
   await changeOf(client, keyOf(lease), () => leaving.abort());
   t.equal((await client.get(keyOf(lease))).record, undefined);
-  const { result } = await wait();
+  const { result } = await wait({}, `${keyOf(lease)}.`);
   await client.revokeLease(Number(lease));
   await etcd.call("Lock.Unlock", { key });
   t.match(await result, { message: "mutex: session is expired" });
@@ -93,79 +91,51 @@ t.test("an observer sees each leader and each value that it proclaims", async (t
   await t.rejects(etcd.call("Election.Resign", {}), { message: '"leader" field must be provided' });
 });
 
-/** A queue in virtual time, with the leases 1 and 2. */
+t.test("each acquisition with one lease has its own key, so a late unlock ends no later one", async (t) => {
+  const { etcd, client } = await sharedEtcdApi(t);
+  const lease = await grant(client, 0xe1);
+  const keys: Uint8Array[] = [];
+  for (const _ of [1, 2, 3]) {
+    const { key } = await etcd.call("Lock.Lock", { name, lease });
+    t.same((await etcd.call("Lock.Lock", { name, lease })).key, key, "a repeated call finds it");
+    for (const late of keys) await etcd.call("Lock.Unlock", { key: late });
+    t.equal(textOf((await client.lockHolder("job")).holder?.key), textOf(key));
+    await etcd.call("Lock.Unlock", { key });
+    keys.push(key);
+  }
+  t.equal(textOf(keys[0]), keyOf(lease));
+});
+
+t.test("the library and etcd's clients wait for each other", async (t) => {
+  const { etcd, client } = await sharedEtcdApi(t);
+  for (const ID of [0x694d_0000_0000_00a1n, -5n, 0xf1n]) {
+    await etcd.call("Lease.LeaseGrant", { ID, TTL: 600 });
+    // As Go's mutex does.
+    await etcd.call("KV.Put", { key: bytesOf(keyOf(ID)), lease: ID });
+    t.equal(await client.tryLock("job"), undefined);
+    t.equal(textOf((await client.lockHolder("job")).holder?.key), keyOf(ID));
+    await etcd.call("Lease.LeaseRevoke", { ID });
+  }
+  const lock = await client.lock("job");
+  const lease = await grant(client, 0xf2);
+  const { result } = await changeOf(client, keyOf(lease), () => etcd.call("Lock.Lock", { name, lease }));
+  t.match(await client.lockHolder("job"), { holder: { token: lock.token }, waiting: [{ leaseId: 0xf2 }] });
+  await lock.release();
+  t.equal(textOf((await result).key), keyOf(lease));
+});
+
+/** A queue in virtual time, with the lease 1. */
 async function simulatedQueue(t: Test) {
   const api = await SimulatedEtcdApi.with(t);
-  for (const ID of [1n, 2n]) await api.ask("Lease.LeaseGrant", { ID, TTL: 600 });
+  await api.ask("Lease.LeaseGrant", { ID: 1n, TTL: 600 });
   const { clock, timers } = api.cluster.seams();
-  const queueOf = (call = api.call()) => new Queue(name, { port: api.gateway.port, clock, timers }, call);
-  /** Starts a call that stalls after its read number `step`. `finish` resumes it, and waits for its end. */
-  const abandoned = async (step: number, start: (call: ReturnType<typeof api.call>) => Promise<unknown>) => {
-    const canceled = new AbortController();
-    let [reads, resume] = [0, (): void => undefined];
-    const resumed = new Promise<void>((resolve, reject) => {
-      resume = step === 0 ? resolve : () => reject(new Error("canceled"));
-    });
-    api.afterRead = () => (reads++ === step ? resumed : undefined);
-    const call = start({ ...api.call(), signal: canceled.signal }).catch(String);
-    await api.cluster.runFor(100);
-    canceled.abort();
-    return () => {
-      resume();
-      return api.wait(call);
-    };
-  };
-  return { api, queueOf, abandoned };
+  const lock = (call: ReturnType<typeof api.call>) =>
+    win({ name, lease: 1n }, { port: api.gateway.port, clock, timers }, call);
+  return { api, lock };
 }
-
-for (const step of [0, 1]) {
-  t.test(`a call that is canceled at read ${step} does not release what another call acquired`, async (t) => {
-    const { api, queueOf, abandoned } = await simulatedQueue(t);
-    for (const order of ["before", "after"]) {
-      const win = () => api.wait(queueOf().win(1n, bytesOf("me")));
-      if (order === "after") await win();
-      const finish = await abandoned(step, (call) => queueOf(call).win(1n, bytesOf("me")));
-      if (order === "before") await win();
-      await finish();
-      t.same(await api.contents(), ["job/1=me"], order);
-      await api.wait(unlock(bytesOf("job/1"), api.call()));
-    }
-  });
-
-  t.test(`a waiter that is canceled at read ${step} leaves its retry in the queue`, async (t) => {
-    const { api, queueOf, abandoned } = await simulatedQueue(t);
-    const { key } = await api.wait(queueOf().win(2n));
-    const finish = await abandoned(step, (call) => queueOf(call).win(1n));
-    const retry = queueOf().win(1n);
-    await api.cluster.runFor(100);
-    await finish();
-    await api.wait(unlock(key, api.call()));
-    t.match(await api.wait(retry), { lease: 1n });
-  });
-}
-
-t.test("a waiter leaves the queue if its retry is canceled too", async (t) => {
-  const { api, queueOf, abandoned } = await simulatedQueue(t);
-  await api.wait(queueOf().win(2n));
-  const first = await abandoned(1, (call) => queueOf(call).win(1n));
-  const second = await abandoned(1, (call) => queueOf(call).win(1n));
-  await first();
-  await second();
-  t.same(await api.contents(), ["job/2="]);
-});
-
-t.test("a canceled unlock does not release a later acquisition", async (t) => {
-  const { api, queueOf, abandoned } = await simulatedQueue(t);
-  const { key } = await api.wait(queueOf().win(1n));
-  const finish = await abandoned(0, (call) => unlock(key, call));
-  await api.wait(unlock(key, api.call()));
-  await api.wait(queueOf().win(1n));
-  await finish();
-  t.same(await api.contents(), ["job/1="]);
-});
 
 t.test("a call whose deadline passes while it joins the queue leaves no key", async (t) => {
-  const { api, queueOf } = await simulatedQueue(t);
+  const { api, lock } = await simulatedQueue(t);
   const canceled = new AbortController();
   const port = api.call().port.with({ timeoutMs: 100 });
   const call = {
@@ -176,7 +146,7 @@ t.test("a call whose deadline passes while it joins the queue leaves no key", as
   };
   // After the first read, the node's answers stay in the stream.
   api.afterRead = () => void Object.assign(api.nodeStream, { flush() {} });
-  const ended = queueOf(call).win(1n).catch(String);
+  const ended = lock(call).catch(String);
   await api.cluster.runFor(500);
   canceled.abort();
   api.afterRead = () => undefined;
@@ -188,10 +158,10 @@ t.test("a call whose deadline passes while it joins the queue leaves no key", as
 });
 
 t.test("a call that is canceled as it finds the lock free does not keep it", async (t) => {
-  const { api, queueOf } = await simulatedQueue(t);
+  const { api, lock } = await simulatedQueue(t);
   const canceled = new AbortController();
   let reads = 0;
   api.afterRead = () => void (++reads === 2 && canceled.abort());
-  await t.rejects(api.wait(queueOf({ ...api.call(), signal: canceled.signal }).win(1n)), /canceled/);
+  await t.rejects(api.wait(lock({ ...api.call(), signal: canceled.signal })), /canceled/);
   t.same(await api.contents(), []);
 });

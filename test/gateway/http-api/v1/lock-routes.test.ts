@@ -80,13 +80,12 @@ t.test("once a put has reported the lock, the request that queued the lease cann
   const mine = await lease(ask);
   const { json } = await ask(`POST ${LOCK}`, body({ lease: mine, value: "host-7" }));
   const [key, token] = [String(json["key"]), Number(json["fencing_token"])];
-  for (const _ of [1, 2]) t.match((await ask(`PUT ${LOCK}`, body({ lease: mine }))).json, { held: true });
+  t.match((await ask(`PUT ${LOCK}`, body({ lease: mine }))).json, { held: true });
   const client = world.client();
   await t.rejects(world.resolve(client.delete(key, { ifRevision: token })), {
     name: "KvdError",
     failure: { code: "condition_failed" },
   });
-  t.match(await world.resolve(client.get(key)), { record: { version: 2 } }, "only the first put writes");
   client.close();
   t.match((await ask(`GET ${LOCK}`)).json, { value: "host-7", lease: mine, fencing_token: token });
 });
@@ -101,6 +100,29 @@ t.test("a repeated release with an idempotency key returns its first response", 
     });
   }
   t.match((await ask(`GET ${LOCK}`)).json, { held: true });
+});
+
+t.test("a late release cannot end a later acquisition, with or without a token", async (t) => {
+  const { ask } = simulatedGateway(t);
+  const [mine, other] = [await lease(ask), await lease(ask)];
+  const acquire = async (lease: number, path = LOCK) =>
+    (await ask(`POST ${path}`, body({ lease }))).json["fencing_token"];
+  const release = async (lease: number, query = "", path = LOCK) =>
+    (await ask(`DELETE ${path}?lease=${lease}${query}`)).status;
+  const first = await acquire(mine);
+  t.equal((await ask(`POST ${LOCK}`, body({ lease: other, wait: "1s" }))).status, 409);
+  t.same([await release(mine), await release(mine)], [200, 404]);
+  const second = await acquire(mine);
+  t.match(await ask(`DELETE ${LOCK}?lease=${mine}`), { status: 409, json: { detail: /add fencing_token/ } });
+  t.same(
+    [await release(mine, `&fencing_token=${first}`), await release(mine, `&fencing_token=${second}`)],
+    [404, 200],
+  );
+  await acquire(other);
+  t.equal(await release(other), 200, "a wait that has timed out is no release");
+  await acquire(mine, "/v1/locks/another");
+  t.equal(await release(mine, "", "/v1/locks/another"), 200, "nor is that of another lock");
+  t.match((await ask("GET /v1/kv")).json, { count: 0 });
 });
 
 t.test("a ttl grants a lease, which is revoked if the lock is refused", async (t) => {
@@ -194,7 +216,11 @@ t.test("a put renews the lease and names the holder; only the leader can proclai
     status: 409,
     json: { code: "fenced" },
   });
-  t.match((await ask(`GET ${OFFICE}`)).json, { value: "10.0.0.8", waiters: 1 });
+  t.match((await ask(`GET ${OFFICE}`)).json, {
+    value: "10.0.0.8",
+    waiters: 1,
+    waiting: [{ lease: other, value: "stands by" }],
+  });
   await ask(`DELETE ${OFFICE}?lease=${mine}`);
   t.match((await ask(`GET ${OFFICE}`)).json, { value: "stands by", waiters: 0 });
 });

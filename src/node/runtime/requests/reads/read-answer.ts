@@ -1,5 +1,5 @@
 import type { Bounds } from "../../../../core/base/bounds.ts";
-import { compareBytes, EMPTY_BYTES } from "../../../../core/base/bytes.ts";
+import { compareBytes, EMPTY_BYTES, keyAfter } from "../../../../core/base/bytes.ts";
 import type { Failure } from "../../../../core/base/errors.ts";
 import { LEASES_REPLY_MAX, RANGE_PAGE_BYTES_MAX } from "../../../../core/base/limits.ts";
 import { encodeShape } from "../../../../core/base/shape.ts";
@@ -25,7 +25,7 @@ import { COPY_PAGE } from "../../../../core/kv/shards/page.ts";
 import { PageMaker, type SourceState } from "../../../../core/kv/shards/page-maker.ts";
 import { hasPrefix } from "../../../../core/kv/shards/shard.ts";
 import { SIDE_PAGE } from "../../../../core/kv/side-log.ts";
-import type { AppliedState, Expiry } from "../../../../core/kv/state.ts";
+import type { AppliedState, Expiry, StateReader } from "../../../../core/kv/state.ts";
 import { SHARD_VIEW } from "../../../../core/wire/clients/shard-codec.ts";
 import type { LeaseItem, PrincipalItem, ReplyBody } from "../../../../core/wire/reply-messages.ts";
 import type { LeasesRead, ReadRequest } from "./waiting-reads.ts";
@@ -43,6 +43,8 @@ export interface ReadSource {
   /** Cluster time. Read only for items that expire. */
   readonly time: { readonly timeMs: number };
   readonly bounds: Bounds;
+  /** The only keys that a range read needs, if they are known. */
+  readonly keys?: readonly Uint8Array[] | undefined;
 }
 
 export type PresentRequest = Exclude<ReadRequest, { kind: "history" }>;
@@ -119,7 +121,10 @@ function recordAnswer(key: Uint8Array, source: ReadSource): ReplyBody {
 
 function rangeAnswer(request: Extract<ReadRequest, { kind: "range" }>, source: ReadSource): ReplyBody {
   const state = request.keysOnly ? withoutValues(source.state, source.machine.expiries) : source.state;
-  const { items, more, nextKey } = readRange(state, request, source.bounds);
+  const range: StateReader["range"] = source.keys
+    ? () => source.keys?.flatMap((key) => [...state.range(key, keyAfter(key))]) ?? []
+    : (start, end) => state.range(start, end);
+  const { items, more, nextKey } = readRange({ range }, request, source.bounds);
   const timed =
     source.machine.expiries.size === 0
       ? items
@@ -188,7 +193,11 @@ function leasesAnswer(request: LeasesRead, source: ReadSource): ReplyBody {
   for (const { id, lease } of expiries.leasesFrom(request.from, timeMs)) {
     const { ttlMs, owner } = lease;
     if (ownerWanted !== undefined && owner !== ownerWanted) continue;
-    if (leases.length === request.limit || source.bounds.pageLeases.isReachedBy(leases.length) || bytesLeft < 0)
+    if (
+      leases.length === request.limit ||
+      source.bounds.pageLeases.isReachedBy(leases.length) ||
+      bytesLeft < 0
+    )
       return { kind: "leases", leases, more: true };
     bytesLeft -= LEASE_BYTES + (owner?.length ?? 0) + (lease.wideLeaseId?.length ?? 0);
     const keys: Uint8Array[] = [];

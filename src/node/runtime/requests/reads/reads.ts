@@ -3,6 +3,8 @@ import { type Failure, failure, STILL_DELETING } from "../../../../core/base/err
 import { NOBODY, ROOT_GROUP, type Slot } from "../../../../core/base/ids.ts";
 import { CANDIDATE_LAG_SLOTS_MAX } from "../../../../core/base/limits.ts";
 import { SuspensionClock } from "../../../../core/base/suspension-clock.ts";
+import { QueueIndex } from "../../../../core/kv/history/queue-index.ts";
+import { withoutValues } from "../../../../core/kv/keys-only.ts";
 import type { Freshness } from "../../../../core/wire/reply-messages.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { Origin } from "../../replies.ts";
@@ -47,6 +49,7 @@ export class Reads {
   readonly #pastReads: Pick<PastReads, "add">;
   readonly #waiting = new WaitingReads();
   readonly #staleness = new Staleness();
+  readonly #queues = new QueueIndex();
   /** The state keeps aging while the machine is suspended. */
   readonly #ageClock: SuspensionClock;
   /** The time spent serving reads in this iteration. */
@@ -248,8 +251,26 @@ export class Reads {
     if (refusal !== undefined) return replies.refuse(origin, refusal);
     if (request.atMs !== undefined) return this.#tellAt(request.atMs, read, freshness);
     if (isPast(request)) return this.#search(request, read, freshness);
-    const source = { state: reader, revision: machine.revision, machine, time, bounds };
+    const source = {
+      state: reader,
+      revision: machine.revision,
+      machine,
+      time,
+      bounds,
+      keys: this.#inQueue(request),
+    };
     replies.answer(origin, readAnswer(request, source), freshness);
+  }
+
+  /** The keys that matter to a contender for a lock. Undefined for other reads. */
+  #inQueue(request: ReadRequest): readonly Uint8Array[] | undefined {
+    if (request.kind !== "range" || request.queue === undefined || request.scope !== undefined)
+      return undefined;
+    const { reader, events, machine } = this.#context.state;
+    return this.#queues.around({ ...request, ...request.queue }, request.queue.token, {
+      state: withoutValues(reader, machine.expiries),
+      events: changesSinceArrival(machine.ownedShards, request, events),
+    });
   }
 
   #tellAt(atMs: number, read: WaitingRead, freshness: Freshness): void {
