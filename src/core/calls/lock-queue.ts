@@ -77,6 +77,7 @@ interface Entry extends Acquired {
   readonly isRemovable: boolean;
 }
 
+/** The queue of one lock, as one caller reaches it. It keeps no state. */
 export class LockQueue {
   readonly #keys: QueueKeys;
   readonly #store: QueueStore;

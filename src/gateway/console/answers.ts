@@ -31,7 +31,6 @@ export interface Item extends Octets<"key" | "value">, Stamped {
   readonly create_revision: number;
   readonly version: number;
   readonly lease: number | null;
-  readonly etcd_lease?: string;
   readonly ttl_ms?: number | null;
   readonly previous?: Item | null;
 }

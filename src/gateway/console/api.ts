@@ -1,7 +1,5 @@
 import { concatBytes, equalBytes, keyAfter, prefixEnd, toHex } from "../../core/base/bytes.ts";
 import { SLOT_KEYS_MAX } from "../../core/base/limits.ts";
-import { leaseIdsOf } from "../../core/kv/lease-id.ts";
-import { isQueued, queueKeys } from "../../core/kv/lock-key.ts";
 import { NAMESPACES, REGISTRY } from "../../tools/kube/objects/names.ts";
 import {
   type Audited,
@@ -58,6 +56,8 @@ const HISTORY_PAGE_CHANGES = 20;
 const LIST_PAGE_ROWS = 100;
 /** The name of each costs a request. */
 const CONTENDERS_MAX = 10;
+
+type Queued = Octets<"key" | "value"> & { readonly lease: number };
 /** Longer than the five seconds after which the node reports a timeout itself. */
 const REQUEST_MS = 15_000;
 /** A node sends an event every five seconds, and ends the stream after ten without a leader. */
@@ -249,7 +249,7 @@ export class Api {
   async *history(key: Uint8Array): Pages<ShownChange> {
     if (/^\.\.?$/.test(escaped(key)))
       throw refusal("a browser cannot put this key in a path; use kvcli history");
-    const path = pathOf(`/v1/kv/${toHex(key).replace(/../g, "%$&")}/history`, {
+    const path = pathOf(`/v1/kv/${inPath(key)}/history`, {
       limit: HISTORY_PAGE_CHANGES,
     });
     for await (const items of this.#pages(path, "changes")) yield items.map(changeOf);
@@ -413,24 +413,19 @@ export class Api {
 
   /** The holder of a lock and its first waiters, in their order. Only those not in `known` are looked up in the history. */
   async contenders(name: Uint8Array, known: readonly Contender[] = []): Promise<readonly Contender[]> {
-    const keys = queueKeys(name);
-    const path = pathOf("/v1/kv", { start: keys.start, end: keys.end, limit: SCAN_PAGE_KEYS });
-    const queue = (await this.#json<Listing<"items">>(path)).items
-      .filter((item) =>
-        isQueued(keys, bytesIn(item, "key"), leaseIdsOf(BigInt(item.etcd_lease ?? item.lease ?? 0))),
-      )
-      .sort((left, right) => left.create_revision - right.create_revision);
-    const contenderOf = async (item: Item): Promise<Contender> => {
-      const { revision } = item;
-      const lease = item.lease ?? 0;
-      const same = known.find((one) => one.lease === lease && one.revision === revision);
+    const { waiting, ...holder } = await this.#json<Queued & { held: boolean; waiting: readonly Queued[] }>(
+      `/v1/locks/${inPath(name)}`,
+    );
+    const contenderOf = async (queued: Queued): Promise<Contender> => {
+      const { lease } = queued;
+      const value = bytesIn(queued, "value");
+      const same = known.find((one) => one.lease === lease && equalBytes(one.value, value));
       if (same !== undefined) return same;
-      const page = await this.history(bytesIn(item, "key")).next();
-      const author = page.done ? undefined : page.value.find((one) => one.revision === revision)?.author;
-      const principal = author?.kind === "principal" ? author.id : undefined;
-      return { lease, value: bytesIn(item, "value"), revision, principal };
+      const page = await this.history(bytesIn(queued, "key")).next();
+      const author = page.done ? undefined : page.value[0]?.author;
+      return { lease, value, principal: author?.kind === "principal" ? author.id : undefined };
     };
-    return Promise.all(queue.slice(0, CONTENDERS_MAX).map(contenderOf));
+    return Promise.all((holder.held ? [holder, ...waiting] : []).slice(0, CONTENDERS_MAX).map(contenderOf));
   }
 
   async *#pages<Name extends string, Row = Item>(first: string, name: Name): Pages<Row> {
@@ -489,6 +484,10 @@ function pathOf(
     else if (value !== undefined) query.set(name, `${value}`);
   }
   return `${route}?${query}`;
+}
+
+function inPath(name: Uint8Array): string {
+  return toHex(name).replace(/../g, "%$&");
 }
 
 function restorePath({ prefix, from, scope, only }: Restore, seen: string | undefined): string {

@@ -74,9 +74,7 @@ export interface LeaseRow {
 export interface Contender {
   readonly lease: number;
   readonly value: Uint8Array;
-  /** Of its key's last change. */
-  readonly revision: number;
-  /** Undefined in a cluster without principals, and once that change is compacted. */
+  /** The last writer of its key. Undefined in a cluster without principals, and once that change is compacted. */
   readonly principal: string | undefined;
 }
 

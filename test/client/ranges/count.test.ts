@@ -1,5 +1,6 @@
 import t from "tap";
-import { crossShard } from "../../../src/core/kv/shards/location.ts";
+import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
+import { movedAway } from "../../../src/core/kv/shards/owned-shards.ts";
 import type { ReplyBody } from "../../../src/core/wire/reply-messages.ts";
 import { text } from "../../framework/fixtures/test-state.ts";
 import { threeNodes } from "../../framework/simulation/fake-nodes.ts";
@@ -46,22 +47,10 @@ t.test("a count that takes several requests stays at the revision of the first",
 t.test("a count starts again if its range is sharded between two requests", async (t) => {
   const { world, client, asked } = answeredWith(
     { kind: "range", items: [], more: true, nextKey: text("m"), counted: { keys: 70, revision: 9 } },
-    { kind: "failure", failure: crossShard("a range spans several tags", text("p/")) },
+    { kind: "failure", failure: movedAway({ group: ROOT_GROUP }) },
     { kind: "range", items: [], more: false, counted: { keys: 76, revision: 11 } },
   );
   t.match(await world.resolve(client.count({ start: "a" })), { count: 76, revision: 11 });
   t.same(asked, ["a at now", "m at 9", "a at now"]);
-  client.close();
-});
-
-t.test("the keys of a node that cannot count are counted page by page", async (t) => {
-  const record = { value: text(""), createRevision: 1, modRevision: 1, version: 1, leaseId: 0 };
-  const items = (...keys: string[]) => keys.map((key) => ({ key: text(key), record }));
-  const { world, client, asked } = answeredWith(
-    { kind: "range", items: items("a", "b"), more: true },
-    { kind: "range", items: items("c"), more: false },
-  );
-  t.match(await world.resolve(client.count({ start: "a" })), { count: 3 });
-  t.same(asked, ["a at now", "b\0 at now"]);
   client.close();
 });

@@ -50,7 +50,8 @@ for (const seed of SEEDS)
     const amidWrites = async <Answer>(read: Promise<Answer>): Promise<Answer> => {
       let isOver = false;
       const writing = async () => {
-        while (!isOver) await Promise.all(FAMILIES.map((family) => write(family, round + 1))).then(() => round++);
+        while (!isOver)
+          await Promise.all(FAMILIES.map((family) => write(family, round + 1))).then(() => round++);
       };
       const [answer] = await Promise.allSettled([read.finally(() => (isOver = true)), writing()]);
       return answer.status === "fulfilled" ? answer.value : Promise.reject(answer.reason);
@@ -81,7 +82,9 @@ for (const seed of SEEDS)
       let isMoving = true;
       const moves = client.shards.settled({ timeoutMs: 50_000 }).finally(() => (isMoving = false));
       for (let list = LISTS; isMoving; list++) {
-        await check(list).catch((error: unknown) => (hasCode(error, "compacted") ? undefined : Promise.reject(error)));
+        await check(list).catch((error: unknown) =>
+          hasCode(error, "compacted") ? undefined : Promise.reject(error),
+        );
         await pause(timers, 40);
       }
       await moves;

@@ -11,8 +11,8 @@ import { lockService } from "../../../src/gateway/etcd/services/lock-service.ts"
 import { type HttpRequest, handlerOf } from "../../../src/lab/apis/http-requests.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
+import { callOf } from "../../framework/etcd/etcd-call.ts";
 import { KeyedCluster } from "../../framework/simulation/keyed-cluster.ts";
-import { callOf } from "../../gateway/etcd/services/simulated-etcd-api.ts";
 
 /** The default catches the mutants of `checks/mutants/lock-mutants.ts`. */
 const SEEDS = (process.env["LOCK_SEEDS"] ?? "2").split(",").map(Number);

@@ -18,6 +18,7 @@ interface Source {
   readonly events: EventReader;
 }
 
+/** The order of recently used queues, within a fixed amount of memory. */
 export class QueueIndex {
   /** The least recently used comes first. */
   readonly #queues = new Map<string, Order>();

@@ -112,6 +112,7 @@ export function rangeBody(request: RequestOf<"range">): kvd.RangeRequest.$Proper
   return { id, timeoutMs, ...page, ...consistencyBody(consistency) };
 }
 
+/** Decodes a range request, and checks its fields. */
 export function readRangeRequest(reader: protobuf.Reader): Request {
   const body = kvd.RangeRequest.decode(reader);
   return {

@@ -1,5 +1,5 @@
-import { hostname, userInfo } from "node:os";
 import { existsSync, readFileSync } from "node:fs";
+import { hostname, userInfo } from "node:os";
 import { join } from "node:path";
 import t from "tap";
 import { electCommand, lockCommand } from "../../../../src/cli/kvcli/commands/lock.ts";

@@ -8,9 +8,10 @@ import { ValueReferences } from "../../../../src/node/storage/state/value-refere
 import type { RequestOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
 import type { WatchResponse } from "../../../../src/system/etcd-protocol/messages.generated.ts";
 import { newToken } from "../../../../src/system/io/principal-token.ts";
+import { callOf } from "../../../framework/etcd/etcd-call.ts";
 import { under } from "../../../framework/etcd/watcher.ts";
 import { KeyedCluster } from "../../../framework/simulation/keyed-cluster.ts";
-import { bytes, callOf, sent } from "./simulated-etcd-api.ts";
+import { bytes, sent } from "./simulated-etcd-api.ts";
 
 const VALUE = new Uint8Array(4096).fill(7);
 const KEYS = Array.from({ length: 64 }, (_, index) => `pods/${100 + index}`);

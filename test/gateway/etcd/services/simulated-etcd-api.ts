@@ -14,6 +14,7 @@ import {
   type Messages,
 } from "../../../../src/system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../../src/system/etcd-protocol/schema.ts";
+import { callOf } from "../../../framework/etcd/etcd-call.ts";
 import { KeyedCluster } from "../../../framework/simulation/keyed-cluster.ts";
 
 type Unary =
@@ -33,22 +34,6 @@ export function pairs(kvs: readonly (KeyValue | undefined)[] = []): string[] {
 /** The message as its receiver sees it, with all defaults. */
 export function sent<Name extends MessageName>(name: Name, message: Sparse<Messages[Name]>): Messages[Name] {
   return decode(name, encode(name, message));
-}
-
-/** A call without a deadline or a limit on its memory. */
-export function callOf(port: NodePort, rights?: EtcdCall["rights"]): EtcdCall {
-  const options = { timeoutMs: 7000, rights };
-  return {
-    port: port.with(options),
-    rights,
-    source: "",
-    signal: new AbortController().signal,
-    options,
-    rangeDeleteOptions: { timeoutMs: 600_000, rights },
-    serializable: port.sequential,
-    header: (revision) => ({ clusterId: 1n, memberId: 1n, raftTerm: 1, revision }),
-    hold: () => {},
-  };
 }
 
 /** The services for keys and leases at a node of a plain cluster in virtual time, without a server in front of them. */

@@ -48,7 +48,7 @@ t.test("reads return the remaining time of keys and leases", async (t) => {
   t.match(page(10, 5, 0), { leases: [], more: false });
 });
 
-t.test("a full page of a lease's keys is short if the reader may not see a later key", async (t) => {
+t.test("one reply has all keys of a lease that the reader may see", async (t) => {
   const bench = new Bench();
   const lifetime = { kind: "lease", leaseId: 7 } as const;
   const names = [...Array.from({ length: LEASES_PAGE_MAX }, (_, at) => `a/${at}`), "b"];
@@ -70,12 +70,12 @@ t.test("a full page of a lease's keys is short if the reader may not see a later
       grants: [prefixGrant("read", text(prefix))],
     } as const;
     const answer = readAnswer(
-      { kind: "leases", from: 7, limit: 1, keysMax: LEASES_PAGE_MAX, rights, ...READ },
+      { kind: "leases", from: 7, limit: 1, keysMax: 2 * LEASES_PAGE_MAX, rights, ...READ },
       source,
     );
     return answer.kind === "leases" ? answer.leases[0]?.keys.length : undefined;
   };
-  t.same(["", "a/"].map(shownUnder), [LEASES_PAGE_MAX, LEASES_PAGE_MAX - 1]);
+  t.same(["", "a/"].map(shownUnder), [LEASES_PAGE_MAX + 1, LEASES_PAGE_MAX]);
 });
 
 t.test("the list of principals has no verifiers", async (t) => {
