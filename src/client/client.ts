@@ -86,6 +86,7 @@ import { Restore, type RestoreSource } from "./past/restore.ts";
 import { revisionsOf } from "./past/revisions.ts";
 import { countKeys } from "./ranges/count.ts";
 import { deleteRange } from "./ranges/delete-range.ts";
+import { getMany } from "./ranges/get-many.ts";
 import { type ListPage, type ListQuery, listPage } from "./ranges/list-page.ts";
 import { itemsOf, rangePage, rangePages } from "./ranges/ranges.ts";
 import { SpreadDelete } from "./ranges/spread-delete.ts";
@@ -463,6 +464,11 @@ export class Client {
   /** Reads one page of a range. Use `pages` or `scan` for further pages of the same state. */
   range(options: RangeOptions = {}): Promise<RangePage> {
     return rangePage(this.#caller, options);
+  }
+
+  /** Internal: reads several keys in one state of each group, for kvcli. */
+  getMany(keys: readonly Uint8Array[], options: ReadOptions): Promise<GetReply[]> {
+    return getMany(this.#caller, keys, options);
   }
 
   /** Internal: records that a request from `sender` was queued in the gateway process for `waitedMs`. */

@@ -252,7 +252,7 @@ export interface HistoryOptions extends ReadOptions, AtOptions {
 export interface LeasesOptions extends ReadOptions {
   /** The lowest lease ID to return. */
   readonly from?: number;
-  /** Leases per page. The default and maximum is 1,000. */
+  /** Leases per page. The default is 1,000. */
   readonly limit?: number;
   /** Includes the attached keys, up to 1,000 per page. */
   readonly keys?: boolean;

@@ -23,15 +23,13 @@ export interface QueueOptions {
 }
 
 /** Sends the requests of a lock's queue with a client. */
-export function queueStore({ caller, leases, watches }: LockSource, options: QueueOptions): QueueStore {
-  const txn =
-    (how: () => RequestOptions): QueueStore["write"] =>
-    (choice) =>
-      caller.change(() => ({ kind: "txn", ...choice }), how());
+export function queueStore(source: LockSource, options: QueueOptions): QueueStore {
+  const { caller, leases, watches } = source;
+  const leaving = () => ({ timeoutMs: LEAVE_MS });
   return {
     timers: caller.timers,
-    write: txn(options.writing),
-    cleanUp: txn(() => ({ timeoutMs: LEAVE_MS })),
+    write: (choice) => caller.change(() => ({ kind: "txn", ...choice }), options.writing()),
+    detached: () => queueStore(source, { reading: leaving, writing: leaving }),
     async read({ end, ...read }) {
       const items: RangeItem[] = [];
       let revision: number | undefined;
@@ -54,6 +52,7 @@ export function queueStore({ caller, leases, watches }: LockSource, options: Que
     },
     onOutage(error) {
       if (leases.isClosed) throw error;
+      options.watching?.onOutage?.(error);
     },
   };
 }

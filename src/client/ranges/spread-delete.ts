@@ -16,7 +16,7 @@ import { MOVED_RETRY_MS, sectionsOf, sharesOf } from "../calls/sections.ts";
 import type { RequestOptions } from "../options.ts";
 import type { Answered, DeleteRangeReply } from "../replies.ts";
 import type { Shards } from "../shards.ts";
-import { rangePages } from "./ranges.ts";
+import { rangePage } from "./ranges.ts";
 
 export interface SpreadExtent {
   readonly limit: number;
@@ -83,14 +83,16 @@ export class SpreadDelete {
     limit: number,
   ): Promise<{ count: number; nextKey?: Uint8Array }> {
     const options = { ...this.#deadline.request, start, ...(end && { end }), keysOnly: true };
-    let count = 0;
-    for await (const page of rangePages(this.#caller, options)) {
+    // The pages need not show one state, and a shard move must not stop the delete.
+    for (let count = 0, after: Uint8Array | undefined; ; ) {
+      const page = await rangePage(this.#caller, { ...options, ...(after && { after }) });
       this.#last = page;
       const next = page.items[limit - count];
       if (next !== undefined) return { count: limit, nextKey: next.key };
       count += page.items.length;
+      if (!page.more) return { count };
+      after = page.items.at(-1)?.key;
     }
-    return { count };
   }
 
   async #delete(interval: KeyInterval, extent: SpreadExtent): Promise<void> {

@@ -4,9 +4,9 @@
 // Requests with the same lease share an entry, and may run in any order on different nodes: one that its client has abandoned
 // can resume after the retry. Three rules keep a request that gives up from removing an entry that another has reported as held.
 //
-// 1. A request that finds the entry rewrites it. One that reports the lock is the entry's last writer, or rewrites it first.
+// 1. A request that finds the entry rewrites it, unless it only confirms an entry that was rewritten before.
 // 2. A request that gives up removes the entry only if it is still the last writer,
-// 3. and only if its write created the entry, or was made behind an older entry. No report can have preceded such a write.
+// 3. and only if its write created the entry, or an older entry remains. In neither case can a report have preceded.
 
 import { EMPTY_BYTES, equalBytes, keyAfter } from "../base/bytes.ts";
 import { conditionFailed, failure, hasCode, KvdError } from "../base/errors.ts";
@@ -40,8 +40,8 @@ export interface QueueStore {
   read(read: QueueRead): Promise<{ readonly items: readonly RangeItem[]; readonly revision: number }>;
   /** Runs a transaction. It outlasts the caller, because only its result tells which entry to remove. */
   write(choice: Choice): Promise<{ readonly succeeded: boolean; readonly revision: number }>;
-  /** Runs a transaction after the caller has gone. */
-  cleanUp(choice: Choice): Promise<unknown>;
+  /** The same store, for cleaning up after the caller has gone. */
+  detached(): QueueStore;
   /** The changes from a revision on, until `signal` fires. */
   changes(keys: KeyInterval, from: number, signal: AbortSignal): AsyncIterable<QueueChange>;
   /** Throws if a wait must end rather than outlast this outage. */
@@ -74,7 +74,7 @@ export interface Acquired {
 
 /** An entry as a request has last written it. */
 interface Entry extends Acquired {
-  readonly isRemovable: boolean;
+  readonly isNew: boolean;
 }
 
 /** The queue of one lock, as one caller reaches it. It keeps no state. */
@@ -100,8 +100,8 @@ export class LockQueue {
     try {
       return await this.#await(contender, entry, done.signal);
     } catch (error) {
-      if (entry.isRemovable && !contender.ownsLease)
-        await this.#store.cleanUp(removal(entry)).catch(() => undefined);
+      if (!contender.ownsLease)
+        await new LockQueue(this.#keys, this.#store.detached()).#leave(entry).catch(() => undefined);
       throw error;
     } finally {
       done.abort();
@@ -114,6 +114,7 @@ export class LockQueue {
     const token = own?.record.createRevision ?? 0;
     const { older, revision } = await this.#place(key, token);
     if (older.length > 0) return undefined;
+    if (own?.record.version !== 1) return { key, token, revision };
     return this.#rewrite(key, token).catch((error: unknown) => {
       // A full store must not cost a holder its lock.
       if (hasCode(error, "no_space")) return { key, token, revision };
@@ -134,7 +135,7 @@ export class LockQueue {
 
   /**
    * Yields the holder now, and whenever it changes or is rewritten, until `signal` fires. It may skip changes after a gap in the
-   * history. If it `isPatient`, it also starts again after a request has failed in an outage.
+   * history. An outage ends it only before the first holder, and only unless it `isPatient`.
    */
   async *holders(
     signal: AbortSignal,
@@ -152,7 +153,9 @@ export class LockQueue {
       } catch (error) {
         if (signal.aborted) return;
         if (hasCode(error, "compacted")) continue;
-        if (!(isPatient && error instanceof KvdError && error.failure.retryable)) throw error;
+        const isOutage = error instanceof KvdError && error.failure.retryable;
+        if (!isOutage || !(isPatient || told !== undefined)) throw error;
+        this.#store.onOutage?.(error);
         await pauseForOutage(this.#store.timers, signal);
       }
     }
@@ -191,12 +194,12 @@ export class LockQueue {
   async #join({ key: newKey, aliases, leaseId, value, signal }: Contender): Promise<Entry> {
     const put = { previous: false, lifetime: { kind: "lease", leaseId } } as const;
     const range = aliases ?? { start: newKey, end: keyAfter(newKey) };
-    for (let own: RangeItem | undefined, holder: RangeItem | undefined; ; ) {
+    for (let own: RangeItem | undefined; ; ) {
       throwIfAborted(signal);
       const key = own?.key ?? newKey;
       const { succeeded, revision } = await this.#store.write(
         own
-          ? when([is(key, "mod-revision", own.record.modRevision), ...remains(holder)], {
+          ? when([is(key, "mod-revision", own.record.modRevision)], {
               kind: "update",
               key,
               value,
@@ -214,7 +217,7 @@ export class LockQueue {
           key,
           token: own?.record.createRevision ?? revision,
           revision,
-          isRemovable: !own || !!holder,
+          isNew: !own,
         };
       [own] = (await this.#store.read({ ...range, keysOnly: true })).items;
       // Such a key would be older than its place in the queue, so it could displace the holder.
@@ -222,8 +225,6 @@ export class LockQueue {
         const message = `${shownKey(own.key)} exists without this lease; delete it, or use another lease`;
         throw new KvdError(conditionFailed({ kind: "revision", revision: own.record.modRevision }, message));
       }
-      const token = own?.record.createRevision ?? 0;
-      holder = own && (await this.#around(0)).entries.find(({ record }) => record.createRevision < token);
     }
   }
 
@@ -235,7 +236,7 @@ export class LockQueue {
       const { own, older, revision } = await this.#throughOutages(() => this.#place(key, token), signal);
       throwIfAborted(signal);
       const [before, isLastWriter] = [older.at(-1), own.record.modRevision === entry.revision];
-      if (before === undefined) return isLastWriter ? { key, token, revision } : this.#rewrite(key, token);
+      if (before === undefined) return { key, token, revision };
       if (waitEnded?.aborted) {
         // An entry that has become the first takes the lock, because others may have been told that it is taken.
         if (!isLastWriter || (await this.#store.write(removal(entry, older[0]))).succeeded) return undefined;
@@ -249,6 +250,15 @@ export class LockQueue {
         );
       const woken = AbortSignal.any([signal, lost.signal, ...(waitEnded ? [waitEnded] : [])]);
       await this.whenGone({ key: before.key, token: before.record.createRevision, revision }, woken);
+    }
+  }
+
+  async #leave(entry: Entry): Promise<void> {
+    if (entry.isNew) return void (await this.#store.write(removal(entry)));
+    for (;;) {
+      const { own, older } = await this.#place(entry.key, entry.token);
+      if (older.length === 0 || own.record.modRevision !== entry.revision) return;
+      if ((await this.#store.write(removal(entry, older[0]))).succeeded) return;
     }
   }
 

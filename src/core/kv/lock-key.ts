@@ -8,6 +8,7 @@ import { etcdLeaseId, type LeaseIds } from "./lease-id.ts";
 
 const LEASE_DIGITS = 16;
 const PADDED = new RegExp(`^/[0-9a-f]{${LEASE_DIGITS}}$`);
+const RELEASE_MARK = /\/r-[0-9a-f]{14}$/;
 const SLASH = 0x2f;
 
 /** The key with which a lease queues for a lock. */
@@ -46,7 +47,13 @@ export function queueKeys(name: Uint8Array, isEtcd = false): QueueKeys {
 
 /** Whether a key of that range is in the queue. */
 export function isQueued({ start, isEtcd }: QueueKeys, key: Uint8Array, record: LeaseIds): boolean {
-  return isEtcd || lockOf(key, record)?.length === start.lastIndexOf(SLASH);
+  if (isEtcd) return !RELEASE_MARK.test(keyText(key));
+  return lockOf(key, record)?.length === start.lastIndexOf(SLASH);
+}
+
+/** The key whose history shows that this one was released without a token. It is no longer, and is in no queue. */
+export function releaseMark(key: Uint8Array): Uint8Array {
+  return textBytes(keyText(key).replace(/00(?=.{14}$)/, "r-"));
 }
 
 /** The lease id in a key that `lockKey` could have made. Replaying the log depends on this rule. */

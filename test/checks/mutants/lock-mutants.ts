@@ -21,7 +21,7 @@ export const LOCK_MUTANTS: readonly Mutant[] = [
     breaks: "a release without a token deletes whichever entry its lease has by now",
     ...CONTENDED,
     apply: () =>
-      override(releases, "releaseOnce", () => async ({ client, change }, key) => {
+      override(releases, "releaseOnce", () => async ({ client, change }, _, key) => {
         const reply = await client.delete(key, change);
         return reply.deleted ? reply : undefined;
       }),

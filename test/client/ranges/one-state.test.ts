@@ -90,3 +90,25 @@ t.test("pages of a 0.12.0 node show one state too, with the TTLs", async (t) => 
     t.ok(items.every(({ timeLeftMs = 0 }) => timeLeftMs > 500_000));
   }
 });
+
+t.test("several keys are read in one state", async (t) => {
+  const keys = ["m/a", "m/absent", "m/b"].map((key) => Buffer.from(key));
+  const write = (value: number) =>
+    client.txn({ do: ["m/a", "m/b"].map((put) => ({ put, value: `${value}`, ttlMs: 600_000 })) });
+  await ended(write(0));
+  let isRead = false;
+  const writing = (async () => {
+    for (let value = 1; !isRead; value++) await write(value);
+  })();
+  const lists = [];
+  for (let read = 0; read < 20; read++) lists.push(await ended(client.getMany(keys, {})));
+  isRead = true;
+  await ended(writing);
+  const values = lists.map((list) => list.map(({ record }) => record && text(record.value)));
+  t.same(
+    values,
+    values.map(([first]) => [first, undefined, first]),
+  );
+  t.not(values[0]?.[0], values.at(-1)?.[0]);
+  t.ok(lists.every(([, , last]) => last?.timeLeftMs));
+});

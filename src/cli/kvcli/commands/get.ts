@@ -1,4 +1,5 @@
 import type { GetReply } from "../../../client/replies.ts";
+import { present } from "../../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { notFound, usageError } from "../../../core/base/program-error.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
@@ -80,12 +81,11 @@ export const mgetCommand: Command = {
   usage: "mget <keys..>",
   data: ["keys"],
   describe: "print the values of several keys",
-  positionals: { keys: { type: "string", array: true, describe: "the keys; each is read separately" } },
+  positionals: {
+    keys: { type: "string", array: true, describe: "the keys; those of one group are read at one revision" },
+  },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS },
-  examples: [
-    ["$0 mget app/a app/b", "print one line per key; exit code 1 if any key is missing"],
-    ["$0 txn 'then get app/a; get app/b'", "read both atomically"],
-  ],
+  examples: [["$0 mget app/a app/b", "print one line per key; exit code 1 if any key is missing"]],
   run: mget,
 };
 
@@ -97,11 +97,8 @@ interface Found {
 async function mget(run: Run): Promise<Result> {
   const keys = run.args.texts("keys").map((name) => keyOf(run.args, name));
   const options = readOptionsOf(run);
-  const found = await withClient(run, async (client) => {
-    const all: Found[] = [];
-    for (const key of keys) all.push({ key, reply: await client.get(key, options) });
-    return all;
-  });
+  const replies = await withClient(run, (client) => client.getMany(keys, options));
+  const found = keys.map((key, index) => ({ key, reply: present(replies[index], "each key has a reply") }));
   return {
     kind: "records",
     json: () => ({

@@ -33,7 +33,7 @@ export async function win(
   const lease = named || BigInt(randomLeaseId());
   const { leaseId } = leaseIdsOf(lease);
   if (named === 0n) await call.port.execute({ kind: "lease-grant", ttlMs: DEFAULT_TTL_MS, leaseId });
-  const keys = value || named === 0n ? { key: etcdLockKey(name, lease) } : await unusedKey(name, lease, call);
+  const keys = named === 0n ? { key: etcdLockKey(name, lease) } : await unusedKey(name, lease, call);
   try {
     const acquired = await queueOf(name, api, call).acquire({ ...keys, leaseId, value, signal: call.signal });
     return { lease, ...present(acquired, "a wait without an end gets the lock") };
@@ -44,10 +44,7 @@ export async function win(
   }
 }
 
-/**
- * `Unlock` names only a key, and may arrive late. So a lease that has had etcd's key for this lock gets another one. `Resign`
- * needs no such care, because it has the token.
- */
+/** `Unlock` names only a key, and may arrive late. So a lease that has had etcd's key for this name gets another one. */
 async function unusedKey(name: Uint8Array, lease: bigint, { port }: EtcdCall) {
   const key = etcdLockKey(name, lease);
   const { events, revision } = await port.read({ kind: "history", key, before: 0, limit: 1, bytesMax: 1 });
@@ -63,7 +60,8 @@ function recordOf({ lease, value, createRevision, modRevision, version }: KeyVal
   return { value, createRevision, modRevision, version, ...leaseIdsOf(lease) };
 }
 
-function storeOf({ port, timers }: EtcdApi, call: EtcdCall): QueueStore {
+function storeOf(api: EtcdApi, call: EtcdCall): QueueStore {
+  const { port, timers } = api;
   const { rights, timeoutMs } = call.options;
   return {
     timers,
@@ -71,7 +69,7 @@ function storeOf({ port, timers }: EtcdApi, call: EtcdCall): QueueStore {
       call.port
         .with({ timeoutMs: Math.max(timeoutMs, DEFAULT_TIMEOUT_MS) })
         .execute({ kind: "txn", ...choice }),
-    cleanUp: (choice) => port.with({ rights }).execute({ kind: "txn", ...choice }),
+    detached: () => storeOf(api, { ...call, port: port.with({ rights }) }),
     async read(read) {
       const first = await call.port.read({ ...PAGE, ...read });
       const items: RangeItem[] = [];

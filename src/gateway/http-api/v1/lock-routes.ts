@@ -149,7 +149,7 @@ function routesOf(words: Words): readonly Route[] {
           kind: "integer",
           min: 1,
           max: Number.MAX_SAFE_INTEGER,
-          describe: "the acquisition to end; needed if the lease has released this name without it before",
+          describe: "the acquisition to end; needed if the lease has held or released this name before",
         },
         ...CHANGE_PARAMETERS,
       ],
@@ -249,7 +249,7 @@ function planRelease({ remainder, query, headers }: Input): Plan {
   const key = lockKey(name, leaseId);
   const released = async (context: Context) => {
     if (token !== undefined) return release(context, key, token);
-    if (headers["idempotency-key"] === undefined) return releaseOnce(context, key);
+    if (headers["idempotency-key"] === undefined) return releaseOnce(context, name, key);
     const reply = await context.client.delete(key, context.change);
     return reply.deleted ? reply : undefined;
   };

@@ -49,7 +49,10 @@ export class ImportTarget {
     await this.#client.advanceRevision(etcdRevision + 1);
     const marked = this.#marked;
     await this.#write([]);
-    for await (const { items } of this.#client.pages({ keysOnly: true, limit: BATCH_KEYS })) {
+    // Each page is read anew, because these deletes can push the first page's revision out of the history.
+    for (let more = true; more; ) {
+      const { items, ...page } = await this.#client.range({ keysOnly: true, limit: BATCH_KEYS });
+      more = page.more;
       const earlier = items.filter(({ key }) => !equalBytes(key, MARKER));
       for (const { key, record } of earlier) this.#demandOwn(key, record, marked);
       await this.#write(earlier.map(({ key }) => ({ delete: key })));

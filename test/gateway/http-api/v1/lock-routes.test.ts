@@ -123,6 +123,10 @@ t.test("a late release cannot end a later acquisition, with or without a token",
   await acquire(mine, "/v1/locks/another");
   t.equal(await release(mine, "", "/v1/locks/another"), 200, "nor is that of another lock");
   t.match((await ask("GET /v1/kv")).json, { count: 0 });
+  const third = "/v1/locks/third";
+  await release(mine, `&fencing_token=${await acquire(mine, third)}`, third);
+  await acquire(mine, third);
+  t.equal(await release(mine, "", third), 409, "the retry of a late release may have had a token");
 });
 
 t.test("a ttl grants a lease, which is revoked if the lock is refused", async (t) => {
