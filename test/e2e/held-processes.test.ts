@@ -48,19 +48,22 @@ t.test(
   { timeout: 300_000 },
   async (t) => {
     await withSharedCluster(async (cluster, client) => {
-      for (const [signal, how] of ENDS) {
-        const words = how === "in the foreground" ? ["elect", "job", "me"] : ["lock", "job"];
+      // Each holder has its own lock, so that the waits for their TTLs overlap.
+      const ends = ENDS.map(async ([signal, how], index) => {
+        const name = `job${index}`;
+        const words = how === "in the foreground" ? ["elect", name, "me"] : ["lock", name];
         const args = [...words, "--ttl", "4s", "--", "bash", "-c", SCRIPTS[how]];
         const holder = new ChildLines("bin/kvcli", args, environmentOf(cluster));
         const program = await programOf(holder);
         t.equal(stateOf(program), "running");
         holder.process.kill(signal);
-        const next = await client.lock("job", PATIENT);
+        const next = await client.lock(name, PATIENT);
         t.equal(stateOf(program), "stopped", `the holder got ${signal}, its program ran ${how}`);
         holder.process.kill("SIGCONT");
         await holder.ended;
         await next.release();
-      }
+      });
+      await Promise.all(ends);
     }, 1);
   },
 );

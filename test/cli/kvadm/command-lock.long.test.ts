@@ -1,24 +1,21 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { earlierPlanIn } from "../../../src/cli/shared/settings/new-node.ts";
 import { Client } from "../../../src/client/client.ts";
 import type { HeldLease } from "../../../src/client/locks/held-lease.ts";
 import { Operator } from "../../../src/client/operator.ts";
-import { present } from "../../../src/core/base/assert.ts";
-import { toHex } from "../../../src/core/base/bytes.ts";
 import { failure, KvdError } from "../../../src/core/base/errors.ts";
 import { keyTagOf } from "../../../src/core/kv/access/certified.ts";
 import { keyText } from "../../../src/core/kv/key-text.ts";
-import { readNodeKeys } from "../../../src/node/settings/directory-security.ts";
 import { readKeyFile } from "../../../src/system/io/key-file.ts";
 import { verifierOf } from "../../../src/system/io/principal-token.ts";
 import { startCluster } from "../../framework/clusters/test-cluster.ts";
 import { override, restoreOverrides } from "../../framework/override.ts";
+import { keyProbes } from "./key-probes.ts";
 import { killedAfter, succeed as succeedOn, testOverlap } from "./overlap-table.ts";
 
 const cluster = await startCluster(t, { isEncrypted: true });
-const client = await cluster.client({ timeoutMs: 60_000 });
+const { client, clusterKeys, members, hasNodeFile, isConnected } = await keyProbes(cluster);
 const kvadm = cluster.kvadmLine;
 /** A cluster whose members are replaced, an unencrypted one, and one whose etcd API stands in for etcd. */
 const [renewed, plain, source] = await Promise.all([
@@ -32,16 +29,9 @@ await sourceClient.putAll([
   ["b", "2"],
 ]);
 const ROTATE = "cluster rotate-key";
-const keysAt = (name: string) => readNodeKeys(join(cluster.dir, name, "keys"));
-const clusterKeys = () => ["n1", "n2", "n3"].map((name) => keysAt(name).clusterKeys.map(toHex));
-const members = async () => (await client.operator.members()).membership.members;
-const keyOfMember = async (name: string) => (await members()).find((one) => one.name === name)?.key;
 t.afterEach(restoreOverrides);
 
 const hasOneClusterKey = () => new Set(clusterKeys().flat()).size === 1;
-const hasNodeFile = async () =>
-  toHex(present(earlierPlanIn(join(cluster.dir, "n4.node"))?.keys?.pairs[0], "a key pair").publicKey) ===
-  toHex(present(await keyOfMember("n4"), "a member"));
 const hasToken = (id: string) => async () =>
   (await client.principals()).principals.find((one) => one.id === id)?.keyTag ===
   keyTagOf(verifierOf(readKeyFile(join(cluster.dir, `${id}.key`))));
@@ -64,29 +54,10 @@ testOverlap(t, cluster, isConnected, [
   { line: "cert renew" },
   { line: ADD, after: remove, isDone: hasNodeFile },
   {
-    line: "member replace n3 n4 127.0.0.1:1 --out @/n4.node --if-missing",
-    status: 1,
-    after: remove,
-    isDone: hasNodeFile,
-  },
-  {
     line: REMOVE,
     before: () => succeed(ADD),
     ifDone: [2],
     isDone: async () => (await members()).length === 3,
-  },
-  { line: "key update app --role read-write" },
-  { line: "upgrade finish --yes" },
-  { line: "compact" },
-  {
-    line: "member join n4 127.0.0.1:1 --data-dir @/n4 --own-settings --lost-after 1ms --timeout 10s",
-    async after() {
-      await remove();
-      rmSync(join(cluster.dir, "n4"), { recursive: true });
-    },
-    isDone: async () =>
-      toHex(present(keysAt("n4").pairs[0], "a key pair").publicKey) ===
-      toHex(present(await keyOfMember("n4"), "a member")),
   },
 ]);
 
@@ -117,14 +88,6 @@ testOverlap(t, renewed, async () => (await renewed.kvcli("set", "probe", "1")).s
     isDone: async () => (await renewed.kvadmLine("member ls")).stdout.match(/voter/g)?.length === 3,
   },
 ]);
-
-async function isConnected(): Promise<boolean> {
-  const keys = clusterKeys();
-  const isAccepted = keys.every(([active = ""]) => keys.every((accepted) => accepted.includes(active)));
-  for (const address of cluster.addresses()) await client.operator.watermarkAt(address);
-  await client.put("probe", "1");
-  return isAccepted;
-}
 
 t.test("the lock of a crashed command expires, and no lock leaves a trace", async (t) => {
   const { revision } = await client.put("probe", "1");

@@ -1,5 +1,5 @@
 import t from "tap";
-import { SCENARIOS, withTimers } from "../../../src/lab/explore/scenarios.ts";
+import { SCENARIOS } from "../../../src/lab/explore/scenarios.ts";
 import { Symmetry } from "../../../src/lab/explore/symmetry.ts";
 import { TupleTable } from "../../../src/lab/explore/tuple-table.ts";
 import { countsOf, ONE_CANDIDATE, searchOf } from "./tiny.ts";
@@ -45,11 +45,4 @@ t.test("a search in slices can be stopped early, and keeps its findings", async 
   const next = slices.next(false);
   t.equal(next.done, false);
   t.match(slices.next(true), { done: true, value: { ...next.value, end: { kind: "interrupted" } } });
-});
-
-t.test("states that are equal behave alike, whatever life led to them", async (t) => {
-  for (const { name } of SCENARIOS) {
-    const result = searchOf(withTimers(scenario(name)), { isThorough: true, statesMax: 500 }).run();
-    t.equal(result.end.kind, "states-reached", name);
-  }
 });

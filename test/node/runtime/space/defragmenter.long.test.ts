@@ -3,24 +3,11 @@ import { present } from "../../../../src/core/base/assert.ts";
 import { defragmentationOf } from "../../../../src/core/wire/disk-metrics.ts";
 import { NodeClient } from "../../../../src/lab/node-client.ts";
 import { LAB_WINDOW } from "../../../../src/lab/oracles/compaction.ts";
-import { awaitMoves } from "../../../../src/lab/shards/recovery.ts";
-import type { Member } from "../../../../src/lab/world/member.ts";
 import { CALM } from "../../../../src/lab/world/simulated-network.ts";
-import { SIZES } from "../../../../src/node/storage/sizes.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
-
-const [KEYS, VALUE_BYTES] = [30, 100_000];
-const WRITTEN_BYTES = KEYS * VALUE_BYTES;
-const SIZED = {
-  sizes: { ...SIZES, ringSectors: 256, commitSectorsMax: 64 },
-  tailSlots: 5,
-  snapshotSlots: 100_000,
-};
+import { bytesOf, KEYS, SIZED, VALUE_BYTES, WRITTEN_BYTES } from "./defragmenter-sizes.ts";
 
 t.setTimeout(900_000);
-
-const bytesOf = ({ storage }: Member, start = ""): number =>
-  storage.environments(start).reduce((sum, [, { bytes }]) => sum + bytes, 0);
 
 /** A cluster with some megabytes of values. `deleteMost` leaves two of them, and no history. */
 async function filled(members: number, afterMs: number) {
@@ -109,28 +96,6 @@ t.test("a round ends although the history is compacted to the middle of a slot",
   t.ok(hasEnded);
 });
 
-t.test("a shard group that gets no more requests forgets its history, and returns the space", async (t) => {
-  const sizes = { ...SIZED.sizes, trimRowsMin: 1 };
-  const plan = { ...SIZED, sizes, waste: { bytesMin: 200_000, afterMs: 2000 } };
-  const { cluster, client, ended, leader } = virtualCluster(3, 1, CALM, plan);
-  await cluster.runFor(3000);
-  await ended(client.shards.spread("s/", 1));
-  await awaitMoves(cluster);
-  const putAll = (bytes: number) =>
-    Promise.all(Array.from({ length: 20 * KEYS }, (_, at) => client.put(`s/${at}`, new Uint8Array(bytes))));
-  await ended(putAll(VALUE_BYTES / 20));
-  await ended(putAll(0));
-  const reported = async () => (await ended(client.status(leader().address))).groups?.[1];
-  await cluster.runFor(7000);
-  t.ok(present(await reported(), "the group is there").stateBytes > WRITTEN_BYTES);
-  t.ok((await ended(client.status(leader().address))).stateBytes > WRITTEN_BYTES, "the node counts it too");
-  await cluster.runFor(LAB_WINDOW.ageMs + 120_000);
-  for (const member of cluster.members) t.ok(bytesOf(member) < WRITTEN_BYTES / 2, `${bytesOf(member)} bytes`);
-  const group = present(await reported(), "the group is there");
-  t.ok(group.resting);
-  t.equal(group.stateBytes, leader().groups[1]?.state.bytes);
-});
-
 t.test("a lone voter defragments although its learner has no room for the snapshot", async (t) => {
   const plan = { ...SIZED, learners: 1, waste: { bytesMin: 200_000, afterMs: Number.POSITIVE_INFINITY } };
   const { cluster, client, ended, node } = virtualCluster(2, 1, CALM, plan);
@@ -171,24 +136,6 @@ t.test("a round waits for a compaction that the node has learned, and not applie
   Reflect.deleteProperty(state, "hasCapacity");
   await ended(defragmenting);
   t.ok(bytesOf(follower, "state") < WRITTEN_BYTES / 4, `${bytesOf(follower, "state")} bytes`);
-});
-
-t.test("a round keeps a shard group awake until its long log is truncated", async (t) => {
-  const plan = { ...SIZED, waste: { bytesMin: 200_000, afterMs: Number.POSITIVE_INFINITY } };
-  const { cluster, client, ended, node } = virtualCluster(1, 1, CALM, plan);
-  await cluster.runFor(3000);
-  await ended(client.shards.spread("s/", 1));
-  await awaitMoves(cluster);
-  const { consensus, state } = present(node(1).groups[1], "the group is open");
-  await ended(
-    (async () => {
-      while (state.applied < 12_000) await client.put("s/1", "v");
-    })(),
-  );
-  t.equal(consensus.view.firstKept, 1);
-  const { durable } = state;
-  await ended(client.operator.shrink(node(1).address));
-  t.ok(consensus.view.firstKept >= durable - SIZED.tailSlots, `${consensus.view.firstKept}`);
 });
 
 t.test("only a bounded number of callers wait for a defragmentation", async (t) => {

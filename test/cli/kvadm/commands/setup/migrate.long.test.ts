@@ -34,6 +34,9 @@ const skip = !(isInstalled("etcd") && isInstalled("etcdctl")) && "needs etcd and
 const WAIT_MS = 180_000;
 const MEMBERS = [0, 1, 2];
 
+// Each test has its own stores, so their waits can overlap.
+t.jobs = 2;
+
 /** A single node would listen on the default HTTP port, which another test may be using. */
 function withoutHttp(home: string): void {
   mkdirSync(home);
