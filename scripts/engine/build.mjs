@@ -6,7 +6,7 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 
 // This is the first step of every build, so it is the first to miss the modules.
-const { binaryIn, compile, patchedSource, patchParts } = await import("./compile.mjs").catch((error) => {
+const { binaryIn, compile, patchedSources, patchParts } = await import("./compile.mjs").catch((error) => {
   if (error.code !== "ERR_MODULE_NOT_FOUND") throw error;
   console.error("kvd cannot be built, because its dependencies are not installed: run npm ci first.");
   process.exit(1);
@@ -18,9 +18,9 @@ const BINARY = binaryIn(TARGET);
 const CHECKSUM = `${BINARY}.sha256`;
 const STAMP = join(TARGET, "inputs.sha256");
 
-const source = patchedSource(patchParts());
+const sources = patchedSources(patchParts());
 const inputs = createHash("sha256")
-  .update(source)
+  .update(JSON.stringify(sources))
   .update(readFileSync(join(ROOT, "node_modules/lmdb/package.json")))
   .update(readFileSync(join(import.meta.dirname, "compile.mjs")))
   .digest("hex");
@@ -31,7 +31,7 @@ const isBuilt = existsSync(BINARY) && holds(STAMP, inputs) && holds(CHECKSUM, ha
 try {
   if (!isBuilt) {
     console.error("compiling the storage engine, which takes about half a minute");
-    await compile(source, TARGET);
+    await compile(sources, TARGET);
     writeFileSync(CHECKSUM, hashOfBinary());
   }
   createRequire(import.meta.url)(BINARY);

@@ -12,7 +12,7 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { applyPatch } from "diff";
 
@@ -39,19 +39,21 @@ const LINKER_FLAGS = process.platform === "darwin" ? ["-undefined", "dynamic_loo
 
 /** The parts of the patch, by name. */
 export function patchParts() {
-  const [, ...parts] = readFileSync(join(import.meta.dirname, "free-pages.patch"), "utf8").split(/\nPart: /);
+  const [, ...parts] = readFileSync(join(import.meta.dirname, "lmdb.patch"), "utf8").split(/\nPart: /);
   return new Map(parts.map((part) => [part.split("\n", 1)[0], part.slice(part.indexOf("--- a/"))]));
 }
 
-/** The text of LMDB's main file with these parts. Throws if one of them does not fit the installed version. */
-export function patchedSource(parts) {
-  let source = readFileSync(join(LIBRARY, "mdb.c"), "utf8");
+/** The text of each patched file with these parts, by its name. Throws if a part does not fit the installed version. */
+export function patchedSources(parts) {
+  const sources = {};
   for (const [name, part] of parts) {
-    source = applyPatch(source, part);
-    if (source === false)
-      throw new Error(`the part ${name} of free-pages.patch does not fit the installed lmdb`);
+    const [, path] = /^--- a\/(\S+)/.exec(part);
+    const file = basename(path);
+    sources[file] = applyPatch(sources[file] ?? readFileSync(join(MODULES, "lmdb", path), "utf8"), part);
+    if (sources[file] === false)
+      throw new Error(`the part ${name} of lmdb.patch does not fit the installed lmdb`);
   }
-  return source;
+  return sources;
 }
 
 /** Where lmdb looks for its binary when the variable LMDB_PREBUILD names `directory`. */
@@ -60,7 +62,7 @@ export function binaryIn(directory) {
 }
 
 /** Writes the binary for `directory`. The variables CC and CXX may name the compilers. */
-export async function compile(source, directory) {
+export async function compile(sources, directory) {
   const [c, cpp] = [process.env.CC || "cc", process.env.CXX || "c++"];
   mkdirSync(dirname(binaryIn(directory)), { recursive: true });
   const scratch = mkdtempSync(join(directory, "compiling-"));
@@ -69,7 +71,7 @@ export async function compile(source, directory) {
     return promisify(execFile)(program, [...given, ...FLAGS, "-I.", ...words], { cwd: scratch });
   };
   try {
-    writeFileSync(join(scratch, "mdb.c"), source);
+    for (const [file, text] of Object.entries(sources)) writeFileSync(join(scratch, file), text);
     // lmdb includes this header, but needs it only for calls of V8.
     writeFileSync(join(scratch, "node_version.h"), "");
     // As one file, the binding parses its large headers only once.

@@ -1,4 +1,4 @@
-// Shows each defect that free-pages.patch fixes, with nothing but the lmdb package:
+// Shows each defect that lmdb.patch fixes, with nothing but the lmdb package:
 //
 //   node reproduce.mjs kept-list | stale-cursor | half-changed-tree
 //
