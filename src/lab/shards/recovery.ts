@@ -6,6 +6,7 @@ import { groupOf, misplacedCount } from "../../core/kv/shards/map.ts";
 import { placementPlan } from "../../core/kv/shards/placement.ts";
 import { demand } from "../oracles/violation.ts";
 import { loseMinority } from "../swarm/bare-majority.ts";
+import { breakOneLink } from "./broken-link.ts";
 import type { ShardedCluster } from "./cluster.ts";
 import { areLeadersEven, checkSize } from "./map-rules.ts";
 import { FAMILIES } from "./plan.ts";
@@ -39,6 +40,7 @@ export async function recoverShards(world: ShardWorld): Promise<void> {
   await awaitRule(cluster, "I25 everything with a time to live expires", () =>
     reference.dueKeys(Number.POSITIVE_INFINITY),
   );
+  if (world.plan.faults.length > 0) await breakOneLink(world);
   await awaitRule(cluster, "I42 all replicas catch up", () => laggards(cluster));
   confirmService(world);
   await awaitRule(cluster, "I42 a healed cluster serves", waiting);

@@ -44,6 +44,7 @@ export class BorrowedClock implements GroupClock {
     return this.#ballot !== undefined;
   }
 
+  /** The one rule for whether this node can serve as the leader. One that cannot gives way (`HostedGroup`). */
   get canStamp(): boolean {
     return (
       this.isLeading && this.#home.isCurrent && this.#home.isLogged && this.unconfirmedSinceMs === undefined

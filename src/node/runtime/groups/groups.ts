@@ -248,7 +248,7 @@ export class Groups {
     this.#followRights();
     for (const hosted of this.#awake) {
       this.#discardLeftover(hosted);
-      if (!hosted.isQuiescent) hosted.tick(nowMs, this.isCurrent);
+      if (!hosted.isQuiescent) hosted.tick(nowMs);
       this.#touched.add(hosted);
       if (!hosted.isQuiescent) continue;
       this.#awake.delete(hosted);

@@ -1,6 +1,7 @@
 import type { GroupId, NodeId } from "../../../core/base/ids.ts";
 import { BALLOT_ZERO, NOBODY, slot } from "../../../core/base/ids.ts";
 import type { Clock } from "../../../core/base/seams.ts";
+import { isUnfit } from "../../../core/paxos/fitness.ts";
 import type { Message } from "../../../core/paxos/messages.ts";
 import type { QuiescenceMessage } from "../../../core/wire/members/quiescence-codec.ts";
 import { Consensus } from "../consensus.ts";
@@ -12,7 +13,8 @@ import { LeaderBalance } from "./leader-balance.ts";
 
 /** A leader lets its group quiesce after this long without a request. */
 const QUIET_MS = 1_000;
-/** A leader that cannot serve tries to give way at this interval. */
+/** A leader gives way once it has been unable to serve for this long, and tries again at the longer interval. */
+const UNABLE_MS = 2_000;
 const GIVE_WAY_MS = 5_000;
 
 /**
@@ -26,18 +28,15 @@ export class HostedGroup {
   readonly #clock: Clock;
 
   #activeMs: number;
-  /**
-   * When this node last knew the root group's state well enough to serve. After a start, the root group gets a moment
-   * for its election.
-   */
-  #currentMs: number;
+  /** The last tick at which this node was not a leader that cannot serve. */
+  #ableMs: number;
   #balance = new LeaderBalance();
 
   constructor(context: NodeContext, id: GroupId, root: RootTime) {
     const { options, storage, crypto, clock, bounds } = context;
     this.#clock = clock;
     this.#activeMs = clock.nowMs();
-    this.#currentMs = this.#activeMs;
+    this.#ableMs = this.#activeMs;
 
     const consensus = new Consensus(id, context, options);
     const state = new State(id, { storage, crypto, bounds, log: consensus }, consensus.view.chosen);
@@ -83,7 +82,7 @@ export class HostedGroup {
   }
 
   /** A tick while the group is awake. */
-  tick(nowMs: number, isHomeCurrent: boolean): void {
+  tick(nowMs: number): void {
     const { group } = this;
     const { view } = group.consensus;
     // No heartbeat follows the quiescence message, or it would wake the others again.
@@ -94,13 +93,12 @@ export class HostedGroup {
       return this.group.consensus.clock.pause();
     }
     group.tick();
-    if (isHomeCurrent) this.#currentMs = nowMs;
+    if (!this.time.isLeading || this.time.canStamp) this.#ableMs = nowMs;
     if (!group.consensus.view.serving) return;
     const { placement } = group;
     if (this.#balance.isReady(nowMs) && this.#balanceInMs() === 0)
       placement.handOver(this.preferredLeader, "preferred");
-    else if (nowMs - this.#currentMs >= QUIET_MS && placement.attemptAgeMs >= GIVE_WAY_MS)
-      placement.handOver();
+    else if (nowMs - this.#ableMs >= UNABLE_MS && placement.attemptAgeMs >= GIVE_WAY_MS) this.#giveWay();
     else return;
     this.#activeMs = nowMs;
   }
@@ -117,6 +115,16 @@ export class HostedGroup {
     if (timeMs >= wakeMs) this.wake();
     else if (hasChores) this.group.keepHouse();
     return hasChores ? timeMs : wakeMs;
+  }
+
+  /**
+   * This node cannot tell who reaches the root group's leader, and two that do not could pass leadership back and forth. So the
+   * successor is random. The announced reason keeps it from returning leadership soon for balance.
+   */
+  #giveWay(): void {
+    const { consensus, context, placement } = this.group;
+    const fit = consensus.successors.filter(({ fitness }) => !isUnfit(fitness));
+    if (fit.length > 0) placement.handOver(fit[context.random.below(fit.length)]?.id, "unfit");
   }
 
   /** The time until this node should transfer leadership for balance. */

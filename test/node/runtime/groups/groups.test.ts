@@ -40,15 +40,30 @@ t.test("a group's leader gives way if its copy of the root group is outdated", a
   const { cluster, client, ended, node } = await spreadCluster(3, 1);
   await awaitOrder(cluster);
   t.equal(node(1).groups[1]?.isLeading, true);
-  const { tick } = Groups.prototype;
-  t.capture(Groups.prototype, "tick", function (this: Groups, nowMs: number) {
-    if (this.home.context.self === 1) Object.defineProperty(this, "isCurrent", { value: false });
-    tick.call(this, nowMs);
-  });
+  Object.defineProperty(node(1).groups[0]?.time, "isCurrent", { value: false });
   await cluster.runFor(2_000);
   await t.resolves(ended(client.put("p/{1}", "v", { timeoutMs: 10_000 })));
   t.equal(node(1).groups[1]?.isLeading, false);
 });
+
+for (const changed of ["root group", "shard group"])
+  t.test(`a group takes writes with one link down, after the ${changed} got a new leader`, async (t) => {
+    const { cluster, client, ended, node } = await spreadCluster(3, 1);
+    await awaitOrder(cluster);
+    const [root, group] = [client.operator, client.shards.operator(cluster.ledger.map.groups[0]!.id)];
+    const [first, second] = [() => root.handOver("n1"), () => group.handOver("n2")];
+    await ended(root.handOver("n3").catch(() => undefined));
+    await ended(group.handOver("n3").catch(() => undefined));
+    await ended(changed === "root group" ? second() : first());
+    cluster.network.cut(node(1).name, node(2).name);
+    cluster.network.cut(node(2).name, node(1).name);
+    await ended(changed === "root group" ? first() : second());
+    for (let write = 0; write < 15; write++) {
+      await ended(client.put("p/{1}", "v", { timeoutMs: 8_000 }));
+      await cluster.runFor(1_000);
+    }
+    t.equal(node(2).groups[1]?.isLeading, false);
+  });
 
 t.test("a read that waits for a revision follows its key to the next owner", async (t) => {
   const { cluster, client, ended } = await spreadCluster(3, 1);
