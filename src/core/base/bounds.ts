@@ -9,6 +9,7 @@ import {
   LEASES_REPLY_MAX,
   RANGE_PAGE_BYTES_MAX,
   RANGE_PAGE_KEYS_MAX,
+  SLOT_BYTES_MAX,
   SLOT_KEYS_MAX,
   TXN_OPERATIONS_MAX,
 } from "./limits.ts";
@@ -80,6 +81,7 @@ export const BOUNDS = {
   /** The commands of one slot. */
   batchCommands: new Bound(BATCH_COMMANDS_MAX),
   batchBytes: new Bound(BATCH_BYTES_MAX),
+  slotBytes: new Bound(SLOT_BYTES_MAX),
   /** The commands that wait to be proposed. Further ones fail with `overloaded`. */
   queuedCommands: new Bound(16_384),
   /** The slots that all groups apply per iteration. */

@@ -100,6 +100,8 @@ const RULES = {
   "replaced-ttls": CLUSTER_0_13,
   /** In a shard group, a TTL counts from the batch's timestamp even if that does not advance cluster time. */
   "ttl-from-stamp": CLUSTER_0_13,
+  /** All ranges of a transaction share one limit on their values, including those that it deletes. */
+  "one-range-limit": CLUSTER_0_13,
 } as const satisfies Record<string, ClusterVersion>;
 
 /** Whether the rule applies at this version. A missing version defaults to the oldest. */

@@ -25,6 +25,8 @@ export const ADVANCED_REVISION_MAX = 2 ** 48;
  * Maximum number of keys that one slot may change. Reads and later slots wait for it, and its rows go to disk in one flush.
  */
 export const SLOT_KEYS_MAX = 10_000;
+/** Maximum memory for the values that one slot reads, returns and writes. See `operations/value-cost.ts`. */
+export const SLOT_BYTES_MAX = 96 * MIB;
 /**
  * Maximum keys that a revision with range deletes may change. Its changes are buffered and flushed together, so the
  * total size of the deleted keys has the same limit as in any other slot.

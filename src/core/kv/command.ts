@@ -16,6 +16,7 @@ import type { FastPut } from "./history/fast-puts.ts";
 import type { KeyInterval } from "./key-record.ts";
 import { OPERATIONS } from "./operations/all.ts";
 import type { Declaration, Rewrite } from "./operations/operation.ts";
+import { COPIES, type SizeOf } from "./operations/value-cost.ts";
 
 type AskedIn<Declared> = Declared extends Declaration<infer Asked, infer _> ? Asked : never;
 type AnswerIn<Declared> = Declared extends Declaration<infer _, infer Answer> ? Answer : never;
@@ -148,6 +149,14 @@ export function admissionOf(operation: Operation) {
 export function workInKeys(operation: Operation): number {
   const declared = declarationOf(operation);
   return Math.max(declared.changedKeysMax(operation), declared.readKeysMax(operation));
+}
+
+/** The most memory that applying the command takes, as counted against `SLOT_BYTES_MAX`. */
+export function slotBytesOf({ operation, payload }: Command, sizeOf: SizeOf): number {
+  const declared = declarationOf(operation);
+  let written = payload.length;
+  for (const { key } of declared.rewrites(operation)) written += sizeOf(key);
+  return COPIES.written * written + declared.valueCost(operation, sizeOf);
 }
 
 /** The stored values that the operation may write again. */

@@ -267,6 +267,12 @@ export class Draft {
     return changed === undefined ? this.#reader.head(key, hash) : changed.record;
   }
 
+  /** A key's version and lease, without reading the value. */
+  leased(key: Uint8Array): Pick<KeyRecord, "version" | "leaseId"> | undefined {
+    const [head, expiry] = [this.head(key), this.expiries.of(keyText(key))];
+    return head && { version: head.version, leaseId: expiry?.kind === "lease" ? expiry.leaseId : 0 };
+  }
+
   /** Iterates over the range in key order. The draft must not be modified during iteration. */
   *range(interval: KeyInterval): Iterable<readonly [Uint8Array, KeyRecord]> {
     for (const item of this.scan(interval)) if (item !== undefined) yield item;
@@ -321,9 +327,9 @@ export class Draft {
     return record;
   }
 
-  /** Returns the deleted record. Deleting a missing key is a no-op. */
-  delete(key: Uint8Array): KeyRecord | undefined {
-    const previous = this.get(key);
+  /** Returns the head of the deleted record. Deleting a missing key is a no-op. */
+  delete(key: Uint8Array): KeyHead | undefined {
+    const previous = this.head(key);
     if (previous !== undefined) this.#delete(key, previous.modRevision);
     return previous;
   }

@@ -67,7 +67,10 @@ export function leaseInKey(key: Uint8Array): number | undefined {
  * Whether such a key was overwritten without its lease, and has thereby left the lock's queue. A key that was written only
  * once cannot have left it, whatever its name.
  */
-export function isOverwrittenLock(key: Uint8Array, record: KeyRecord | undefined): boolean {
+export function isOverwrittenLock(
+  key: Uint8Array,
+  record: Pick<KeyRecord, "version" | "leaseId"> | undefined,
+): boolean {
   const leaseId = leaseInKey(key);
   return leaseId !== undefined && record !== undefined && record.version > 1 && record.leaseId !== leaseId;
 }

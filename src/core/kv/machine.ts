@@ -10,7 +10,7 @@ import { failure } from "../base/errors.ts";
 import type { GroupId } from "../base/ids.ts";
 import { BALLOT_ZERO, type Ballot, ROOT_GROUP, type Slot } from "../base/ids.ts";
 import { DEFAULT_LEADER_POLICY, isDefaultPolicy, type LeaderPolicy } from "../base/leader-policy.ts";
-import { SLOT_KEYS_MAX } from "../base/limits.ts";
+import { SLOT_BYTES_MAX, SLOT_KEYS_MAX } from "../base/limits.ts";
 import type { Crypto } from "../base/seams.ts";
 import { decodeShape } from "../base/shape.ts";
 import type { Principal } from "./access/principal.ts";
@@ -35,8 +35,9 @@ import { firstUnusedAt } from "./operations/advance-revision.ts";
 import { continueClearing } from "./operations/clear-range.ts";
 import { execute, makeWay } from "./operations/execute.ts";
 import { expireDue } from "./operations/expire.ts";
-import type { CommandOutcome } from "./outcome.ts";
+import { type CommandOutcome, withoutLargeAnswer } from "./outcome.ts";
 import { type MustPause, NEVER, type Pausable, runToEnd } from "./pausable.ts";
+import { resultBytes } from "./result-memory.ts";
 import { OwnedShards } from "./shards/owned-shards.ts";
 import { writeRefusal } from "./shards/write-refusal.ts";
 import { SideLog, type UnversionedRow } from "./side-log.ts";
@@ -328,6 +329,7 @@ export class Machine {
     // Only empty batches run this step, so that it never delays a command in the same slot.
     if (batch.commands.length === 0) yield* continueClearing(draft);
     const outcomes: CommandOutcome[] = [];
+    let answerBytes = 0;
     const bindings = this.#bindingsOf(batch, batch.commands);
     const isUnbound = this.#usesBindings() && bindings.length === 0;
     for (const command of batch.commands) {
@@ -339,7 +341,9 @@ export class Machine {
         : yield* this.#answer(slot, command, draft, bindings[outcomes.length]);
       if (source && outcome.kind === "result" && !outcome.repeated)
         this.#note(command, outcome.result, source, draft);
-      outcomes.push(outcome);
+      answerBytes += outcome.kind === "result" ? resultBytes(outcome.result) : 0;
+      // A leader before 0.13.0 put any number of answers into a slot.
+      outcomes.push(answerBytes > SLOT_BYTES_MAX ? withoutLargeAnswer(outcome) : outcome);
       if (mustPause()) yield;
     }
     this.#revision = draft.revision;

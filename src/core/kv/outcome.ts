@@ -25,6 +25,12 @@ export function storedOutcome(outcome: CommandOutcome, isUpgraded = true): Store
   return { kind: "result", result: ownedResult(result) };
 }
 
+/** The outcome itself if it is small, and otherwise the response to its retry. */
+export function withoutLargeAnswer(outcome: CommandOutcome): CommandOutcome {
+  const stored = storedOutcome(outcome);
+  return stored.kind === "too-large" ? repeatedOutcome(stored) : outcome;
+}
+
 /** The response to a retry. */
 export function repeatedOutcome(stored: StoredOutcome): CommandOutcome {
   switch (stored.kind) {

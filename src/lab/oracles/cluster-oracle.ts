@@ -12,6 +12,7 @@ import { checkEvents } from "./event-oracle.ts";
 import { Leases } from "./leases.ts";
 import { ProtocolOracle, type ProtocolOracleOptions } from "./protocol/protocol-oracle.ts";
 import { type Ended, Model } from "./reference/model.ts";
+import { checkSlotBudget } from "./slot-budget.ts";
 import { type ClockReadings, StaleBounds } from "./stale-bounds.ts";
 import { checkState } from "./state-oracle.ts";
 import type { StateRows } from "./state-rows.ts";
@@ -27,6 +28,7 @@ export interface ClusterOracleOptions extends Omit<ProtocolOracleOptions, "onCho
   readonly clockRates: readonly number[];
   /** The most leases that the members put in a page. */
   readonly pageLeasesMax: number;
+  readonly slotBytesMax: number;
   /** Returns the true time in ms. */
   readonly trueMs: () => number;
   /** True time plus all monotonic clock jumps, because cluster time may jump by as much. */
@@ -142,6 +144,7 @@ export class ClusterOracle {
     }
     this.answers.onChosen(at, batch);
     const ended = this.#model.apply(at, batch);
+    checkSlotBudget(at, this.#model, this.#options.slotBytesMax);
     this.#pace.onApplied(at, batch, this.#model.metaAt(at + 1).timeMs);
     for (const one of ended) this.#options.onEnded(one);
   }

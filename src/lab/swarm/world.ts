@@ -253,6 +253,7 @@ export class SwarmWorld {
       wasDiskFull: () => this.members.some(({ storage }) => storage.wasFilled),
       clockRates: this.plan.clockRates,
       pageLeasesMax: this.#bounds.pageLeases.max,
+      slotBytesMax: this.#bounds.slotBytes.max,
       trueMs: () => this.scheduler.nowMs,
       nowMs: () => this.scheduler.nowMs + leaptMs(this.members, this.plan.clockRates),
       clocks: () => new Map(this.members.map(({ name, host }) => [name, host.nowMs()])),

@@ -19,6 +19,7 @@ import type { Survey } from "./leading/survey.ts";
 import type { Roster } from "./members/roster.ts";
 import type { NodeDeps, NodeOptions } from "./node-deps.ts";
 import type { AuditNotes } from "./requests/audit-notes.ts";
+import type { ResultLevels } from "./requests/writes/result-levels.ts";
 import type { Space } from "./space/space.ts";
 
 /**
@@ -45,6 +46,7 @@ export interface NodeContext extends NodeDeps, MembersView {
   readonly counters: Counters;
   readonly alarms: Alarms;
   readonly space: Space;
+  readonly resultLevels: ResultLevels;
   readonly measures: Measures;
   readonly load: Load;
   readonly sources: LinkSources;

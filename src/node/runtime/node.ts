@@ -38,6 +38,7 @@ import type { NodeDeps, NodeOptions } from "./node-deps.ts";
 import { AuditNotes } from "./requests/audit-notes.ts";
 import { Relay } from "./requests/relay.ts";
 import { Router } from "./requests/router.ts";
+import { ResultLevels } from "./requests/writes/result-levels.ts";
 import { Space } from "./space/space.ts";
 import { State } from "./state/state.ts";
 
@@ -341,7 +342,7 @@ export class KvdNode {
 function openHealth(
   options: NodeOptions,
   deps: NodeDeps,
-): Pick<NodeContext, "counters" | "alarms" | "space" | "measures" | "load" | "refusals"> {
+): Pick<NodeContext, "counters" | "alarms" | "space" | "measures" | "load" | "refusals" | "resultLevels"> {
   const { clock, log, disk, storage } = deps;
   const counters = new Counters();
   const alarms = new Alarms(ownMember(storage.identity).name, log);
@@ -353,6 +354,7 @@ function openHealth(
     space,
     measures,
     load: new Load(clock.nowMs()),
+    resultLevels: new ResultLevels(),
     refusals: new Refusals(clock, counters, log),
   };
 }

@@ -1,17 +1,38 @@
 import * as groupView from "../../../src/core/health/group-view.ts";
+import * as commands from "../../../src/core/kv/command.ts";
 import { Acceptor } from "../../../src/core/paxos/acceptor.ts";
 import { PhaseOne } from "../../../src/core/paxos/leader/phase-one.ts";
 import { PhaseTwo } from "../../../src/core/paxos/leader/phase-two.ts";
 import { Log } from "../../../src/core/paxos/log/log.ts";
 import { LeaderPlacement } from "../../../src/node/runtime/leading/leader-placement.ts";
 import { override, overrideGetter } from "../../framework/override.ts";
-import { explorer, type Mutant, testFile } from "./mutant.ts";
+import { explorer, type Mutant, SHARD_SWARM, SWARM, testFile } from "./mutant.ts";
 
 const TRIAL = testFile("lab/overload/service-trial.nightly");
 const FAR_BEHIND = testFile("core/paxos/far-behind");
 
 /** The rules by which a member votes however far behind it is, and by which one bad disk stops no cluster. */
 export const SERVICE_MUTANTS: readonly Mutant[] = [
+  {
+    name: "slot-ignores-stored-values",
+    breaks: "a leader fills a slot by the size of the requests, whatever values they return and rewrite",
+    invariants: [55],
+    detectors: [SWARM],
+    apply: () =>
+      override(commands, "slotBytesOf", (slotBytesOf) => (command) => slotBytesOf(command, () => 0)),
+  },
+  {
+    name: "unable-group-leader-stays",
+    breaks: "a shard group's leader keeps its leadership although it cannot confirm the root group's clock",
+    invariants: [46],
+    detectors: [SHARD_SWARM],
+    apply: () =>
+      override(
+        LeaderPlacement.prototype,
+        "handOver",
+        (handOver) => (to, reason, harm) => (reason === "unfit" ? 0 : handOver(to, reason, harm)),
+      ),
+  },
   {
     name: "unfit-leader-stays",
     breaks: "a leader keeps the lead although its disk is full or stalled",

@@ -149,6 +149,15 @@ export class Overlay implements AppliedState, Scanner {
     return this.#base.head(key);
   }
 
+  valueBytes(key: Uint8Array): number {
+    const hash = keyHash(key);
+    for (const changes of this.#searched) {
+      const row = changes.get(key, hash);
+      if (row !== undefined) return row.inPlace().record?.value.length ?? 0;
+    }
+    return this.#base.valueBytes?.(key) ?? this.#base.get(key)?.value.length ?? 0;
+  }
+
   range(start: Uint8Array, end: Uint8Array | undefined): Items<KeyRecord> {
     return this.#merged(this.#base.range(start, end), { start, end }, ({ record }) => record);
   }

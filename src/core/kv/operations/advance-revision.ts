@@ -11,6 +11,7 @@ import { ADVANCED_REVISION_MAX } from "../../base/limits.ts";
 import { field } from "../arguments/fields.ts";
 import { badRequest } from "../arguments/invalid-reasons.ts";
 import { operation } from "./operation.ts";
+import { READS_NO_VALUE } from "./value-cost.ts";
 
 /** Raises the store's revision to `to`, if it is lower. The skipped revisions have no changes. */
 export const advanceRevision = operation({
@@ -25,6 +26,7 @@ export const advanceRevision = operation({
   access: ({ to }) => (to <= 1 ? "leases" : "admin"),
   versionNeeded: ({ to, pastCompacted }) =>
     to > ADVANCED_REVISION_MAX ? CLUSTER_0_5 : pastCompacted ? CLUSTER_0_4 : CLUSTER_0_3,
+  valueCost: READS_NO_VALUE,
   apply(operation, draft) {
     const failure = operation.to > draft.revision && invalidTargetReason(operation.to, draft.wallMs);
     if (failure) return { kind: "failure", failure };

@@ -6,6 +6,7 @@ import { field } from "../arguments/fields.ts";
 import { badRequest } from "../arguments/invalid-reasons.ts";
 import { AUDIT_NOTES } from "../audit/entry.ts";
 import { operation } from "./operation.ts";
+import { READS_NO_VALUE } from "./value-cost.ts";
 
 // These operations change only the audit trail, so they do not increment the revision.
 
@@ -18,6 +19,7 @@ export const auditNote = operation({
   result: {},
   access: () => "admin",
   versionNeeded: () => CLUSTER_0_3,
+  valueCost: READS_NO_VALUE,
   apply(operation, { audit, wallMs, revision }) {
     const notes = decodeShape(AUDIT_NOTES, operation.notes);
     if (typeof notes === "string")
@@ -40,6 +42,7 @@ export const limitAudit = operation({
   access: () => "admin",
   versionNeeded: () => CLUSTER_0_3,
   acts: ({ entries }) => [{ what: "setting", detail: `set audit to ${entries} entries` }],
+  valueCost: READS_NO_VALUE,
   apply({ entries }, { audit, revision }) {
     audit.setLimit(entries);
     return { kind: "result", result: { kind: "limit-audit", revision } };

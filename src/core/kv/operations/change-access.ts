@@ -11,6 +11,7 @@ import { badRequest } from "../arguments/invalid-reasons.ts";
 import type { Draft } from "../draft.ts";
 import { operation } from "./operation.ts";
 import { addPrincipal, countAccessChange, principalNotFound } from "./principal.ts";
+import { READS_NO_VALUE } from "./value-cost.ts";
 
 type ChangeOf<Kind> = Extract<AccessChange, { kind: Kind }>;
 
@@ -33,6 +34,7 @@ export const changeAccess = operation({
   needsSpace: ({ change }) => addsRow(change),
   versionNeeded: () => CLUSTER_0_4,
   acts: ({ change }) => [{ what: "key", detail: accessChangeText(change) }],
+  valueCost: READS_NO_VALUE,
   apply({ change }, draft) {
     const isCounted = raisesAuthRevision(change, draft.principals);
     const failed = limitFailure(change, draft.principals) ?? make(change, draft);

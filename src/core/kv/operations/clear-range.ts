@@ -14,6 +14,7 @@ import type { KeyInterval } from "../key-record.ts";
 import type { Pausable } from "../pausable.ts";
 import { isInScope, SCOPE, type Scope } from "../shards/shard.ts";
 import { operation } from "./operation.ts";
+import { READS_NO_VALUE } from "./value-cost.ts";
 
 const ZERO_BYTE = new Uint8Array(1);
 
@@ -52,6 +53,7 @@ export const clearRange = operation({
       operation,
       operation.scope ? { count, revision: 0, isOpen: true } : { count, revision, isOpen: more },
     ),
+  valueCost: READS_NO_VALUE,
   *apply(operation, draft) {
     const scope = operation.scope && decodeShape(SCOPE, copyBytes(operation.scope));
     if (typeof scope === "string")

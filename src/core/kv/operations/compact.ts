@@ -1,5 +1,6 @@
 import { count, field } from "../arguments/fields.ts";
 import { operation } from "./operation.ts";
+import { READS_NO_VALUE } from "./value-cost.ts";
 
 /** Compacts the changes at `revision` and earlier. Does not modify keys or increment the revision. */
 export const compact = operation({
@@ -18,6 +19,7 @@ export const compact = operation({
   // Revision 0 only queries the compacted revision.
   acts: ({ revision }, { compacted }) =>
     revision === 0 ? [] : [{ what: "compact", detail: `discarded the history up to revision ${compacted}` }],
+  valueCost: READS_NO_VALUE,
   apply(operation, draft) {
     draft.compact(Math.min(operation.revision, draft.revision, draft.ownedShards.pinned));
     const { revision, compacted } = draft;

@@ -4,6 +4,7 @@ import { count, field } from "../arguments/fields.ts";
 import { badRequest } from "../arguments/invalid-reasons.ts";
 import type { Act } from "../audit/entry.ts";
 import { operation } from "./operation.ts";
+import { READS_NO_VALUE } from "./value-cost.ts";
 
 /** Changes a cluster setting, effective from the next slot. Does not increment the revision. */
 export const configure = operation({
@@ -18,6 +19,7 @@ export const configure = operation({
   acts: ({ leaderLeaseMs: ms }) => [
     { what: "setting", detail: `set lease to ${ms === 0 ? "off" : `${ms}ms`}` },
   ],
+  valueCost: READS_NO_VALUE,
   apply({ leaderLeaseMs }, draft) {
     draft.leaderLeaseMs = leaderLeaseMs;
     return { kind: "result", result: { kind: "configure", revision: draft.revision, leaderLeaseMs } };

@@ -1,5 +1,5 @@
 import { conditionFailed, type Failure, failure } from "../../base/errors.ts";
-import { RANGE_READ_BYTES_MAX, SLOT_KEYS_MAX } from "../../base/limits.ts";
+import { RANGE_READ_BYTES_MAX, SLOT_KEYS_MAX, VALUE_BYTES_MAX } from "../../base/limits.ts";
 import { count, fence, field, flag } from "../arguments/fields.ts";
 import { badRequest, invalidRangeReason } from "../arguments/invalid-reasons.ts";
 import type { Extent } from "../arguments/operation-parts.ts";
@@ -28,6 +28,12 @@ export const deleteRange = operation({
   access: ({ start, end }) => [{ access: "write", start, end }],
   changedKeysMax: ({ extent }) => extent.keys,
   acts: (operation, { count, revision, more }) => deletionActs(operation, { count, revision, isOpen: more }),
+  valueCost: ({ extent }) =>
+    VALUE_BYTES_MAX +
+    Math.min(
+      RANGE_READ_BYTES_MAX,
+      (extent.kind === "exactly" ? SLOT_KEYS_MAX : extent.keys) * VALUE_BYTES_MAX,
+    ),
   *apply(operation, draft) {
     const { extent } = operation;
     const isExact = extent.kind === "exactly";

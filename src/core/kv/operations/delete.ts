@@ -1,6 +1,6 @@
 import { writeAccess } from "../access/key-access.ts";
 import { condition, fence, flag, key, previous } from "../arguments/fields.ts";
-import { conditionFailure } from "./condition.ts";
+import { conditionalCost, conditionFailure } from "./condition.ts";
 import { operation } from "./operation.ts";
 
 /** Deletes a key if the condition holds. Deleting a missing key does not increment the revision. */
@@ -13,16 +13,16 @@ export const deleteKey = operation({
   result: { deleted: flag(10), previous: previous(11) },
   access: (operation) => [writeAccess(operation)],
   changedKeysMax: () => 1,
+  valueCost: conditionalCost,
   apply(operation, draft) {
     const { key, condition } = operation;
-    const failed = condition === undefined ? undefined : conditionFailure(condition, draft.get(key));
+    const failed = condition === undefined ? undefined : conditionFailure(condition, key, draft);
     if (failed !== undefined) return { kind: "failure", failure: failed };
-    const previous = draft.delete(key);
-    const deleted = previous !== undefined;
-    const answered = operation.previous ? previous : undefined;
+    const previous = operation.previous ? draft.get(key) : undefined;
+    const deleted = draft.delete(key) !== undefined;
     return {
       kind: "result",
-      result: { kind: "delete", revision: draft.revision, deleted, previous: answered },
+      result: { kind: "delete", revision: draft.revision, deleted, previous },
     };
   },
 });

@@ -32,7 +32,7 @@ export function* makeWay(operation: Operation, draft: Draft): Pausable<Failure |
 /** Fails unless the lock key's creation revision matches the token and the key is still queued. */
 function fenceFailure({ key, token }: Fence, draft: Draft): Failure | undefined {
   const isLockKey = hasRule(draft.clusterVersion, "overwritten-locks") && leaseInKey(key) !== undefined;
-  const isOverwritten = isLockKey && isOverwrittenLock(key, draft.get(key));
+  const isOverwritten = isLockKey && isOverwrittenLock(key, draft.leased(key));
   if (draft.head(key)?.createRevision === token && !isOverwritten) return undefined;
   const message = `the lock with token ${token} is not held any more; nothing was changed`;
   return failure("fenced", "not_applied", message);

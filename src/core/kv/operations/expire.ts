@@ -64,10 +64,10 @@ export function* endLease(draft: Draft, id: number, allowance: Allowance): Pausa
 }
 
 function endKey(draft: Draft, key: Uint8Array, allowance: Allowance): void {
-  const record = draft.delete(key);
-  assert(record !== undefined, "I25: a key that is due to expire exists");
+  // A lease can end beyond the allowance, and its values can be far too large to read.
+  if (allowance.bytes > 0) allowance.bytes -= draft.get(key)?.value.length ?? 0;
+  assert(draft.delete(key) !== undefined, "I25: a key that is due to expire exists");
   allowance.count--;
-  allowance.bytes -= record.value.length;
 }
 
 function leaves({ count, bytes }: Allowance): boolean {

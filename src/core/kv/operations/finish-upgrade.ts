@@ -3,6 +3,7 @@ import type { Failure } from "../../base/errors.ts";
 import { field } from "../arguments/fields.ts";
 import { badRequest } from "../arguments/invalid-reasons.ts";
 import { operation } from "./operation.ts";
+import { READS_NO_VALUE } from "./value-cost.ts";
 
 /**
  * Prevents downgrades to earlier releases. The operation itself changes nothing: its batch raises the cluster version,
@@ -20,6 +21,7 @@ export const finishUpgrade = operation({
   acts: ({ version }) => [
     { what: "setting", detail: `finished the upgrade to ${releaseOf(sharedVersion(version))}` },
   ],
+  valueCost: READS_NO_VALUE,
   apply: (_, { revision }) => ({ kind: "result", result: { kind: "finish-upgrade", revision } }),
 });
 

@@ -1,12 +1,13 @@
 import { CLUSTER_0_2, CLUSTER_0_4, hasRule } from "../../base/cluster-version.ts";
 import { failure } from "../../base/errors.ts";
-import { SLOT_KEYS_MAX } from "../../base/limits.ts";
+import { RANGE_READ_BYTES_MAX, SLOT_KEYS_MAX, VALUE_BYTES_MAX } from "../../base/limits.ts";
 import { count, field, flag, leaseId, owner, ttl } from "../arguments/fields.ts";
 import { invalidWideIdReason } from "../arguments/invalid-reasons.ts";
 import { wideIdOf } from "../lease-id.ts";
 import { endLease, newAllowance } from "./expire.ts";
 import { usableLease } from "./lifetime.ts";
 import { operation } from "./operation.ts";
+import { READS_NO_VALUE } from "./value-cost.ts";
 
 // An expired lease counts as not found, even while its keys are still being deleted.
 
@@ -26,6 +27,7 @@ export const leaseGrant = operation({
   addsExpiries: () => true,
   needsSpace: () => true,
   versionNeeded: ({ wideLeaseId }) => (wideLeaseId === undefined ? CLUSTER_0_2 : CLUSTER_0_4),
+  valueCost: READS_NO_VALUE,
   apply(grant, draft) {
     const { leaseId: wanted, ttlMs, owner } = grant;
     const { expiries, timeMs, revision } = draft;
@@ -51,6 +53,7 @@ export const leaseKeepAlive = operation({
   result: GRANTED,
   access: () => "leases",
   leaseIds: ({ leaseId }) => [leaseId],
+  valueCost: READS_NO_VALUE,
   apply({ leaseId, owner }, draft) {
     const { expiries, timeMs, revision } = draft;
     // Members before 0.5.0 let any etcd user renew any lease.
@@ -77,6 +80,7 @@ export const leaseRevoke = operation({
   access: () => "leases",
   leaseIds: ({ leaseId }) => [leaseId],
   changedKeysMax: () => SLOT_KEYS_MAX,
+  valueCost: () => RANGE_READ_BYTES_MAX + VALUE_BYTES_MAX,
   *apply({ leaseId, owner }, draft) {
     const { expiries } = draft;
     const lease = usableLease(leaseId, owner, draft);

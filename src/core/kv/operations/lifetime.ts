@@ -58,7 +58,7 @@ export function lifetimeFailure(
   if ("code" in lease) return lease;
   // The key has kept its creation revision, so it would displace the current holder and revive its old token.
   const joinsQueue = hasRule(draft.clusterVersion, "overwritten-locks") && leaseInKey(key) === leaseId;
-  if (joinsQueue && isOverwrittenLock(key, draft.get(key))) {
+  if (joinsQueue && isOverwrittenLock(key, draft.leased(key))) {
     const message = `this lock key was overwritten without lease ${leaseId}, so its lock is lost; delete the key before you attach that lease`;
     return failure("fenced", "not_applied", message);
   }
@@ -71,7 +71,7 @@ export function lifetimeFailure(
 export function expiryOf(lifetime: Lifetime | undefined, key: Uint8Array, draft: Draft): Expiry | undefined {
   if (lifetime?.kind === "ttl") return ttlExpiry(lifetime.ttlMs, draft);
   if (lifetime?.kind !== "kept") return lifetime;
-  if (draft.get(key) !== undefined) return draft.expiries.of(keyText(key));
+  if (draft.head(key) !== undefined) return draft.expiries.of(keyText(key));
   return lifetime.newTtlMs === 0 ? undefined : ttlExpiry(lifetime.newTtlMs, draft);
 }
 

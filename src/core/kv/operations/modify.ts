@@ -14,6 +14,7 @@ import { keyText } from "../key-text.ts";
 import type { Pausable } from "../pausable.ts";
 import { valueFailure } from "./condition.ts";
 import { operation, type Rewrite } from "./operation.ts";
+import { COPIES } from "./value-cost.ts";
 
 /** The effect of a change on the value. */
 export type Next =
@@ -49,6 +50,12 @@ export const modify = operation({
   changedKeysMax: () => 1,
   rewrites: rewritesOfChange,
   needsSpace: () => true,
+  valueCost({ key, change, previous, returnsValue }, sizeOf) {
+    const size = sizeOf(key);
+    return (
+      size * (previous ? COPIES.returned : COPIES.read) + (returnsValue ? size + change.argument.length : 0)
+    );
+  },
   *apply(operation, draft) {
     const { key, returnsValue } = operation;
     const previous = draft.get(key);

@@ -3,6 +3,7 @@ import { count, field } from "../arguments/fields.ts";
 import { badRequest } from "../arguments/invalid-reasons.ts";
 import { invalidBackupNameReason, standInName, withReport } from "../watched-backups.ts";
 import { operation } from "./operation.ts";
+import { READS_NO_VALUE } from "./value-cost.ts";
 
 /**
  * Records the time up to which a backup is complete. With 0 it sets a mark in the side log instead. It does not
@@ -24,6 +25,7 @@ export const noteBackup = operation({
   result: {},
   access: () => "backup",
   versionNeeded: () => CLUSTER_0_4,
+  valueCost: READS_NO_VALUE,
   apply({ untilMs, name, ...progress }, draft) {
     const { sideLog, revision, author } = draft;
     if (untilMs === 0) {
@@ -50,6 +52,7 @@ export const retireBackup = operation({
   access: () => "admin",
   versionNeeded: () => CLUSTER_0_8,
   acts: ({ name }) => [{ what: "setting", detail: `retired the backup ${name}` }],
+  valueCost: READS_NO_VALUE,
   apply({ name }, { sideLog, revision, clusterVersion }) {
     const others = sideLog.watched.filter((one) => one.name !== name);
     if (others.length === sideLog.watched.length)

@@ -5,6 +5,7 @@ import type { Fields, StoredFields, ValuesOf } from "../arguments/fields.ts";
 import type { Act } from "../audit/entry.ts";
 import type { Draft } from "../draft.ts";
 import type { Pausable } from "../pausable.ts";
+import type { SizeOf } from "./value-cost.ts";
 
 /** The result of a request, or the reason it was not applied. */
 export type OutcomeOf<Answer> =
@@ -35,6 +36,8 @@ export interface Declaration<Asked, Answer> extends Traits<Asked> {
   readonly result: StoredFields;
   /** The required permissions. */
   access(operation: Asked): Access;
+  /** The most bytes that it reads or returns of stored values, counting their `COPIES`. What it writes is added to this. */
+  valueCost(operation: Asked, sizeOf: SizeOf): number;
   /** Executes the operation on the draft. Failures have no effect. Long-running operations are generators. */
   apply(operation: Asked, draft: Draft): OutcomeOf<Answer> | Pausable<OutcomeOf<Answer>>;
   /** The audit entries to record on success. Most operations have none. */
@@ -96,7 +99,7 @@ interface Declared<Kind, Required extends Fields, Optional extends Fields, Resul
   extends Partial<Traits<OperationWith<Kind, Required, Optional>>>,
     Pick<
       Declaration<OperationWith<Kind, Required, Optional>, Answer<Kind, Result>>,
-      "type" | "admission" | "access" | "apply" | "acts"
+      "type" | "admission" | "access" | "valueCost" | "apply" | "acts"
     > {
   readonly kind: Kind;
   readonly resultType?: number;

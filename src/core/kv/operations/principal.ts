@@ -14,6 +14,7 @@ import { badRequest, tooLarge } from "../arguments/invalid-reasons.ts";
 import { withdrawalAct } from "../audit/withdrawals.ts";
 import type { Draft } from "../draft.ts";
 import { operation } from "./operation.ts";
+import { READS_NO_VALUE } from "./value-cost.ts";
 
 // These operations manage principals. They do not increment the revision.
 
@@ -47,6 +48,7 @@ export const principalCreate = operation({
   acts: ({ id, role, prefix }) => [
     { what: "key", detail: `created ${id}, ${rightsText({ role, prefix, grants: [] })}` },
   ],
+  valueCost: READS_NO_VALUE,
   apply(operation, draft) {
     const failed = addPrincipal(operation, draft);
     if (failed !== undefined) return { kind: "failure", failure: failed };
@@ -88,6 +90,7 @@ export const principalRotate = operation({
   access: () => "admin",
   versionNeeded: ({ id }) => versionForId(id),
   acts: ({ id }) => [withdrawalAct("rotated", id)],
+  valueCost: READS_NO_VALUE,
   apply({ id, verifier, graceMs }, { principals, revision, timeMs }) {
     const present = principals.get(id);
     if (present === undefined) return { kind: "failure", failure: principalNotFound(id) };
@@ -112,6 +115,7 @@ export const principalRevoke = operation({
   access: () => "admin",
   versionNeeded: ({ id }) => versionForId(id),
   acts: ({ id }) => [withdrawalAct("revoked", id)],
+  valueCost: READS_NO_VALUE,
   apply({ id }, draft) {
     const { principals, revision } = draft;
     if (principals.get(id) === undefined) return { kind: "failure", failure: principalNotFound(id) };

@@ -13,6 +13,7 @@ import type { PutEntry } from "../arguments/operation-parts.ts";
 import { keyText } from "../key-text.ts";
 import { expiryOf, leaseIdsIn, lifetimeFailure } from "./lifetime.ts";
 import { operation } from "./operation.ts";
+import { READS_NO_VALUE } from "./value-cost.ts";
 
 /** Stores all entries atomically at one revision. Keys must be distinct. */
 export const putAll = operation({
@@ -28,6 +29,7 @@ export const putAll = operation({
   changedKeysMax: ({ entries }) => entries.length,
   addsExpiries: ({ entries }) => entries.some(({ lifetime }) => lifetime !== undefined),
   needsSpace: () => true,
+  valueCost: READS_NO_VALUE,
   *apply({ entries, owner }, draft) {
     draft.remember();
     for (const { key, value, lifetime } of entries) {

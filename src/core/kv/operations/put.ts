@@ -1,6 +1,6 @@
 import { writeAccess } from "../access/key-access.ts";
 import { condition, fence, field, flag, key, lifetime, owner, previous, value } from "../arguments/fields.ts";
-import { conditionFailure } from "./condition.ts";
+import { conditionalCost, conditionFailure } from "./condition.ts";
 import { expiryOf, leaseIdsIn, lifetimeFailure } from "./lifetime.ts";
 import { operation } from "./operation.ts";
 
@@ -22,9 +22,10 @@ export const put = operation({
   changedKeysMax: () => 1,
   addsExpiries: ({ lifetime }) => lifetime !== undefined,
   needsSpace: () => true,
+  valueCost: conditionalCost,
   apply(operation, draft) {
     const { key, condition, lifetime, owner } = operation;
-    const unmet = condition === undefined ? undefined : conditionFailure(condition, draft.get(key));
+    const unmet = condition === undefined ? undefined : conditionFailure(condition, key, draft);
     const failed = unmet ?? lifetimeFailure(key, lifetime, owner, draft);
     if (failed !== undefined) return { kind: "failure", failure: failed };
     const previous = operation.previous ? draft.get(key) : undefined;

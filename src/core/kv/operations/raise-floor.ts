@@ -1,6 +1,7 @@
 import { CLUSTER_0_3 } from "../../base/cluster-version.ts";
 import { count } from "../arguments/fields.ts";
 import { operation } from "./operation.ts";
+import { READS_NO_VALUE } from "./value-cost.ts";
 
 /**
  * Raises the floor: the revision below which etcd API clients may not read. It does not increment the revision. Older
@@ -19,6 +20,7 @@ export const raiseFloor = operation({
     floor > previousFloor
       ? [{ what: "compact", detail: `hid the history below revision ${floor} from etcd's clients` }]
       : [],
+  valueCost: READS_NO_VALUE,
   apply(operation, draft) {
     const { revision, floor: previousFloor } = draft;
     if (operation.revision <= revision) draft.floor = Math.max(previousFloor, operation.revision);

@@ -1,6 +1,7 @@
 import { CLUSTER_0_3 } from "../../base/cluster-version.ts";
 import { badRequest } from "../arguments/invalid-reasons.ts";
 import { operation } from "./operation.ts";
+import { READS_NO_VALUE } from "./value-cost.ts";
 
 /**
  * Resets change timestamps to the leader's clock, to recover from a clock that was far ahead. Discards the whole
@@ -20,6 +21,7 @@ export const resetTime = operation({
       detail: `reset the time of changes, and discarded the history up to revision ${revision}`,
     },
   ],
+  valueCost: READS_NO_VALUE,
   apply(_, draft) {
     const { revision } = draft;
     if (draft.ownedShards.pinned < revision) {

@@ -5,6 +5,7 @@ import { MEMBERS_MAX } from "../../base/limits.ts";
 import { field } from "../arguments/fields.ts";
 import { badRequest } from "../arguments/invalid-reasons.ts";
 import { operation } from "./operation.ts";
+import { READS_NO_VALUE } from "./value-cost.ts";
 
 const NAME = /^[\w.-]{1,63}$/;
 
@@ -19,6 +20,7 @@ export const setLeaderPolicy = operation({
   versionNeeded: () => CLUSTER_0_8,
   acts: ({ change }) =>
     policySettings(change).map(([name, value]) => ({ what: "setting", detail: `set ${name} to ${value}` })),
+  valueCost: READS_NO_VALUE,
   apply({ change }, draft) {
     const { preferred = draft.leaderPolicy.preferred, movesForSpeed = draft.leaderPolicy.movesForSpeed } =
       change;

@@ -14,9 +14,10 @@ import { MOVE_STEP, MoveSteps } from "../shards/move-step.ts";
 import { MOVE_PART } from "../shards/owned-shards.ts";
 import { PAGE_ROWS_MAX } from "../shards/page.ts";
 import { entryFor, SCOPE } from "../shards/shard.ts";
-import { keysInScope } from "../shards/walk.ts";
+import { keysInScope, WALK_BYTES_MAX } from "../shards/walk.ts";
 import type { OutcomeOf } from "./operation.ts";
 import { operation } from "./operation.ts";
+import { READS_NO_VALUE } from "./value-cost.ts";
 
 const MAP_FIELDS = { epoch: count(1, "epoch"), changes: field("bytes", 2, "changes") };
 
@@ -29,6 +30,7 @@ export const changeMap = operation({
   result: {},
   access: () => "admin",
   acts: ({ changes }) => mapActs(changes),
+  valueCost: READS_NO_VALUE,
   apply: (change, draft) =>
     applyChanges(change, MAP_CHANGES, draft) ?? {
       kind: "result",
@@ -50,6 +52,7 @@ export const repairMap = operation({
     const setsSize = typeof changes !== "string" && changes.some(({ kind }) => kind === "set-size");
     return setsSize ? CLUSTER_0_12 : CLUSTER_0_2;
   },
+  valueCost: READS_NO_VALUE,
   apply: (change, draft) =>
     applyChanges(change, MAP_REPAIRS, draft) ?? {
       kind: "result",
@@ -131,6 +134,7 @@ export const moveStep = operation({
     const step = decodeShape(MOVE_STEP, bytes);
     return typeof step !== "string" && step.kind === "copy" && step.page.next.nextKey !== undefined;
   },
+  valueCost: () => WALK_BYTES_MAX,
   apply({ step: bytes }, draft) {
     const step = decodeShape(MOVE_STEP, bytes);
     if (typeof step === "string") return refused(badRequest(`the step of a move is malformed: ${step}`));
@@ -159,6 +163,7 @@ export const deleteShards = operation({
   changedKeysMax: ({ limit }) => Math.min(limit, SLOT_KEYS_MAX),
   // The steps of other groups may follow.
   acts: (operation, { count }) => deletionActs(operation, { count, revision: 0, isOpen: true }),
+  valueCost: () => WALK_BYTES_MAX,
   apply(operation, draft) {
     const scope = decodeShape(SCOPE, operation.scope);
     if (typeof scope === "string") return refused(badRequest(`the shards are malformed: ${scope}`));

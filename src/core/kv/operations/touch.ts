@@ -3,6 +3,7 @@ import { keyAccess } from "../access/key-access.ts";
 import { fence, flag, key, ttl } from "../arguments/fields.ts";
 import { keyText } from "../key-text.ts";
 import { operation } from "./operation.ts";
+import { READS_NO_VALUE } from "./value-cost.ts";
 
 /** Sets a key's TTL, starting now. The record does not change, so it does not increment the revision. */
 export const touch = operation({
@@ -15,6 +16,7 @@ export const touch = operation({
   result: { touched: flag(20) },
   access: ({ key }) => [keyAccess("write", key)],
   addsExpiries: () => true,
+  valueCost: READS_NO_VALUE,
   apply({ key, ttlMs }, draft) {
     const { expiries, timeMs } = draft;
     const expiry = expiries.of(keyText(key));
@@ -23,7 +25,7 @@ export const touch = operation({
       return { kind: "failure", failure: failure("bad_value", "not_applied", message) };
     }
     const isOver = expiry !== undefined && expiry.expiresMs <= timeMs;
-    const touched = !isOver && draft.get(key) !== undefined;
+    const touched = !isOver && draft.head(key) !== undefined;
     if (touched) draft.touch(key, draft.ttlStartMs + ttlMs);
     return { kind: "result", result: { kind: "touch", revision: draft.revision, touched } };
   },

@@ -1,10 +1,13 @@
 import { Bound } from "../../base/bounds.ts";
+import { VALUE_BYTES_MAX } from "../../base/limits.ts";
 import type { KeyRecord } from "../key-record.ts";
 import type { Scope } from "./shard.ts";
 import { isInScope } from "./shard.ts";
 
 /** Maximum bytes scanned per iteration. */
 const SEEN_BYTES_MAX = 8 * 1024 * 1024;
+/** The most that a walk reads. Two values can follow the limit. */
+export const WALK_BYTES_MAX = SEEN_BYTES_MAX + 2 * VALUE_BYTES_MAX;
 /** The rows that a command scans. Its result depends on this, so it is the same on every node and in every release. */
 const COMMAND_ROWS = new Bound(4_000);
 

@@ -131,7 +131,7 @@ function decodeHeartbeat(reader: protobuf.Reader): Received {
 function encodeHeartbeatAck(
   group: GroupId,
   message: HeartbeatAckMessage,
-  { state, rests }: Piggyback,
+  { state, rests, resultsLevel }: Piggyback,
 ): Uint8Array {
   const { ballot, round, digest, granted, progress } = message;
   const { learned, stateDurable, writeAgeMs, epoch, lacksState = null } = progress;
@@ -152,6 +152,7 @@ function encodeHeartbeatAck(
     stateAt,
     stateHash,
     rests,
+    resultsLevel: resultsLevel || null,
   };
   return encodePayload(MESSAGE_TYPE["heartbeat-ack"], kvd.HeartbeatAck, body);
 }
@@ -167,12 +168,9 @@ function decodeHeartbeatAck(reader: protobuf.Reader): Received {
     progress: progressField(body),
     ...(body.periodMsMax > 0 && { periodMsMax: body.periodMsMax }),
   };
-  return received(body.group, message, {
-    timeMs: 0,
-    state: stateField(body),
-    rests: body.rests,
-    durableEnd: 0,
-  });
+  const piggyback = { timeMs: 0, state: stateField(body), rests: body.rests, durableEnd: 0 };
+  const ack = received(body.group, message, piggyback);
+  return body.resultsLevel > 0 ? { ...ack, resultsLevel: body.resultsLevel } : ack;
 }
 
 /** Checks that the slots are sorted and non-empty. Reuses the decoder's array. */

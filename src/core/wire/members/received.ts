@@ -25,6 +25,8 @@ export interface Piggyback {
   readonly rests: boolean;
   /** One past the highest slot on the leader's own disk, in a heartbeat; otherwise 0. */
   readonly durableEnd: number;
+  /** In an acknowledgement, the thousandths of its limit that the sender's stored results take. */
+  readonly resultsLevel?: number;
   /** In an Accept, the writes that their followers may answer themselves. */
   readonly forwarded?: readonly ForwardedWrite[] | undefined;
 }

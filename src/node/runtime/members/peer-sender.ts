@@ -58,6 +58,7 @@ export class PeerSender {
       state: this.#agreement.toTell(message.kind),
       rests: group === ROOT_GROUP && quiescence.onSent(message),
       durableEnd: this.durableEnd,
+      resultsLevel: this.#context.resultLevels.told,
       forwarded: proposed?.sharesVote && forwardedAmong(proposed.origins, this.#context),
     });
     if (message.kind === "accept") this.#late?.onAccept(message, clock.nowMs());

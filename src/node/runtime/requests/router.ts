@@ -1,4 +1,4 @@
-import { costOf, isUrgent, proxiedCostOf } from "../../../core/admission/cost.ts";
+import { costOf, isUrgent, proxiedCostOf, storedCostOf } from "../../../core/admission/cost.ts";
 import { FIRST } from "../../../core/admission/share.ts";
 import { failure } from "../../../core/base/errors.ts";
 import { type GroupId, NOBODY, type NodeId, ROOT_GROUP } from "../../../core/base/ids.ts";
@@ -62,7 +62,10 @@ export class Router {
   readonly gateway: GatewayPort;
   readonly relay: Relay;
   readonly #context: NodeContext;
-  readonly #groups: Pick<Groups, "home" | "all" | "answering" | "map" | "isCurrent" | "wake" | "salvage"> &
+  readonly #groups: Pick<
+    Groups,
+    "home" | "all" | "answering" | "map" | "isCurrent" | "get" | "wake" | "salvage"
+  > &
     DefragmentRequests;
   readonly #status: Pick<Status, "report" | "health">;
   readonly #readVotes: ReadVotes;
@@ -75,7 +78,7 @@ export class Router {
 
   constructor(
     context: NodeContext,
-    groups: Pick<Groups, "home" | "all" | "answering" | "map" | "isCurrent" | "wake" | "salvage"> &
+    groups: Pick<Groups, "home" | "all" | "answering" | "map" | "isCurrent" | "get" | "wake" | "salvage"> &
       DefragmentRequests,
     relay: Relay,
     status: Pick<Status, "report" | "health">,
@@ -148,11 +151,15 @@ export class Router {
       connection: connectionOf(arrival, write, caller),
       isUrgent: isUrgent(command?.operation),
       // A queued request keeps its entire payload in memory, regardless of content.
-      cost: Math.max(cost, bytes),
+      cost: Math.max(cost, bytes) + this.#storedCost(request, command),
       bytes,
       deadlineMs: arrival.nowMs + WAITING_PART * request.timeoutMs,
     };
     if (this.admission.enter(job, arrival.nowMs)) this.#route(origin, request, rights, command);
+  }
+
+  #storedCost({ group = ROOT_GROUP }: Request, command: Command | undefined): number {
+    return command ? storedCostOf(command, (key) => this.#groups.get(group)?.state.sizeOf(key) ?? 0) : 0;
   }
 
   /** Issues an internal request with full access. */

@@ -2,7 +2,7 @@ import { assert, broken, present } from "../../../core/base/assert.ts";
 import type { Bounds } from "../../../core/base/bounds.ts";
 import { type Failure, failure } from "../../../core/base/errors.ts";
 import type { GroupId, Slot } from "../../../core/base/ids.ts";
-import { OVERLAY_BYTES_MAX, SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
+import { KEY_BYTES_MAX, OVERLAY_BYTES_MAX, SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import type { Batch } from "../../../core/kv/command.ts";
 import { keysOfOperation } from "../../../core/kv/command.ts";
@@ -11,6 +11,7 @@ import { EventHistory } from "../../../core/kv/history/event-history.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import { type AppliedSlot, Machine } from "../../../core/kv/machine.ts";
 import { Overlay } from "../../../core/kv/memtable/overlay.ts";
+import type { SizeOf } from "../../../core/kv/operations/value-cost.ts";
 import type { CommandOutcome } from "../../../core/kv/outcome.ts";
 import { type MustPause, NEVER, type Pausable } from "../../../core/kv/pausable.ts";
 import type { AppliedState } from "../../../core/kv/state.ts";
@@ -114,6 +115,10 @@ export class State {
   get reader(): AppliedState {
     return this.#loaded.overlay;
   }
+
+  /** An upper bound on the size of a key's value. The key may come from a request that is not validated yet. */
+  readonly sizeOf: SizeOf = (key) =>
+    key.length > KEY_BYTES_MAX || this.#isIdle() ? 0 : this.#loaded.overlay.valueBytes(key);
 
   /** The retained history of key changes. */
   get events(): EventReader {

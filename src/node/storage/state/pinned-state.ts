@@ -173,6 +173,12 @@ export class PinnedState implements AppliedState {
     return record && this.references.head(rowKey, record);
   }
 
+  valueBytes(key: Uint8Array): number {
+    const rowKey = userKey(ROOT_GROUP, key);
+    const record = this.#read("keys", rowKey);
+    return record === undefined ? 0 : this.references.valueBytes(rowKey, record);
+  }
+
   *range(start: Uint8Array, end: Uint8Array | undefined): Generator<readonly [Uint8Array, KeyRecord]> {
     for (const row of this.#rows("keys", this.#within(start, end))) {
       yield [readUserKey(row.key), this.references.resolve(row.key, row.value)];

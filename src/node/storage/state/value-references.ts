@@ -57,6 +57,13 @@ export class ValueReferences {
     return isReference(sealed) ? this.#reference(key, sealed) : this.#record(key, sealed);
   }
 
+  /** The size of the row that holds the value. A change row with several values is short. */
+  valueBytes(key: Uint8Array, sealed: Uint8Array): number {
+    if (!isReference(sealed)) return sealed.length;
+    const { revision, part } = this.#reference(key, sealed);
+    return this.#read("events", eventKey(ROOT_GROUP, revision, part))?.length ?? 0;
+  }
+
   /** The whole record, in a new buffer. */
   resolve(key: Uint8Array, sealed: Uint8Array): KeyRecord {
     const record = this.#record(key, sealed);

@@ -6,10 +6,12 @@ import { text } from "../../../framework/fixtures/test-state.ts";
 const RECORD = { value: text("on"), createRevision: 3, modRevision: 7, version: 2, leaseId: 0 };
 const revision = (number: number): Condition => ({ kind: "revision", revision: number });
 const value = (expected: string): Condition => ({ kind: "value", value: text(expected) });
+const failureAt = (condition: Condition, record: typeof RECORD | undefined) =>
+  conditionFailure(condition, text("key"), { get: () => record, head: () => record });
 
 t.test("a condition is true only for exactly the state that it specifies", async (t) => {
-  for (const condition of [revision(7), value("on")]) t.equal(conditionFailure(condition, RECORD), undefined);
-  t.equal(conditionFailure(revision(0), undefined), undefined);
+  for (const condition of [revision(7), value("on")]) t.equal(failureAt(condition, RECORD), undefined);
+  t.equal(failureAt(revision(0), undefined), undefined);
 });
 
 t.test("a failed condition returns the current revision", async (t) => {
@@ -23,7 +25,7 @@ t.test("a failed condition returns the current revision", async (t) => {
     [value(""), undefined, 0, /absent/],
   ];
   for (const [condition, record, present, message] of cases) {
-    t.match(conditionFailure(condition, record), {
+    t.match(failureAt(condition, record), {
       code: "condition_failed",
       outcome: "not_applied",
       retryable: false,

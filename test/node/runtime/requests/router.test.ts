@@ -157,6 +157,7 @@ class Bench {
       answering: [],
       isCurrent: false,
       salvage: () => undefined,
+      get: () => undefined,
       defragmenter: { request: () => undefined, canAwait: true },
       wake: () => group,
     };

@@ -155,10 +155,10 @@ class TxnRun {
       case "modify":
         return this.#modify(step);
       case "delete": {
-        const previous = this.#draft.delete(step.key);
-        const deleted = previous !== undefined;
+        const previous = step.previous ? this.#draft.get(step.key) : undefined;
+        const deleted = this.#draft.delete(step.key) !== undefined;
         if (deleted) this.#change();
-        return { kind: "delete", deleted, previous: step.previous ? this.#shown(previous) : undefined };
+        return { kind: "delete", deleted, previous: this.#shown(previous) };
       }
       case "delete-range":
         return this.#deleteAll(step);
@@ -227,7 +227,8 @@ class TxnRun {
       }
       const [key, { value, modRevision }] = item;
       valueBytes += value.length;
-      if (valueBytes > RANGE_READ_BYTES_MAX) throw new Refused(tooLargeRange());
+      if (hasRule(this.#draft.clusterVersion, "one-range-limit")) this.#visitedBytesLeft -= value.length;
+      if (valueBytes > RANGE_READ_BYTES_MAX || this.#visitedBytesLeft < 0) throw new Refused(tooLargeRange());
       this.#change();
       this.#deletedBytesLeft -= key.length;
       if (this.#deletedBytesLeft < 0)

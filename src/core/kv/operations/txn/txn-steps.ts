@@ -1,8 +1,18 @@
 import { unreachable } from "../../../base/assert.ts";
-import { SLOT_KEYS_MAX } from "../../../base/limits.ts";
+import {
+  ITEM_BYTES,
+  RANGE_READ_BYTES_MAX,
+  SLOT_KEYS_MAX,
+  TXN_BYTES_MAX,
+  VALUE_BYTES_MAX,
+} from "../../../base/limits.ts";
 import { isOneKey, type KeyAccess, keyAccess, writeAccess } from "../../access/key-access.ts";
 import type { Change, Choice, Compare, StepAnswer, TxnStep } from "../../arguments/operation-parts.ts";
+import type { KeyInterval } from "../../key-record.ts";
+import { COPIES, type SizeOf } from "../value-cost.ts";
 
+/** The compares that read the whole record. */
+const RECORD_TARGETS: ReadonlySet<Compare["target"]> = new Set(["value", "integer", "lease"]);
 /** The cost of seeking to the start of a range, in keys. The seek may have to skip many recently deleted keys. */
 const SEARCH_KEYS = SLOT_KEYS_MAX / 32;
 
@@ -47,6 +57,32 @@ function readBy(step: TxnStep): number {
   if (step.kind !== "range") return 0;
   if (isOneKey(step)) return 1;
   return step.limit === 0 && !step.counts ? SEARCH_KEYS : SLOT_KEYS_MAX;
+}
+
+/** The transaction's `valueCost`, for both branches. It ends at the value that exceeds the limit of its ranges or its answer. */
+export function valueCostOfChoice(choice: Choice, sizeOf: SizeOf): number {
+  const steps = stepsOf(choice);
+  // A step can also return what an earlier one has written.
+  const ownBytes = steps.reduce((bytes, step) => bytes + stepBytes(step), 0);
+  const rangeBytes = (range: KeyInterval) => (isOneKey(range) ? sizeOf(range.start) : RANGE_READ_BYTES_MAX);
+  let [read, scanned, returned] = [0, 0, 4 * ITEM_BYTES * steps.length];
+  for (const compare of comparesOf(choice))
+    if ("range" in compare) scanned += rangeBytes(compare.range);
+    else if (RECORD_TARGETS.has(compare.target)) read += sizeOf(compare.key);
+  for (const step of steps) {
+    if (step.kind === "update" || step.kind === "modify") read += sizeOf(step.key);
+    if (step.kind === "delete-range") scanned += rangeBytes(step);
+    else if (step.kind === "range") {
+      const bytes = step.limit === 0 && !step.counts && !isOneKey(step) ? VALUE_BYTES_MAX : rangeBytes(step);
+      scanned += bytes;
+      if (step.limit > 0) returned += bytes + ownBytes;
+    } else if (step.kind === "get" || (step.kind !== "txn" && step.previous))
+      returned += sizeOf(step.key) + ownBytes;
+  }
+  return (
+    COPIES.read * (read + Math.min(scanned, RANGE_READ_BYTES_MAX + VALUE_BYTES_MAX)) +
+    COPIES.returned * Math.min(returned, TXN_BYTES_MAX + VALUE_BYTES_MAX)
+  );
 }
 
 /** Size of the step's keys and values, excluding nested transactions. */

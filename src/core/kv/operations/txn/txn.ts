@@ -15,7 +15,14 @@ import { rewritesOfChange } from "../modify.ts";
 import { operation, type Rewrite } from "../operation.ts";
 import { invalidTxnReason } from "./invalid-txn-reason.ts";
 import { runTxn } from "./txn-run.ts";
-import { changedByChoice, choiceAccess, comparesOf, readByChoice, stepsOf } from "./txn-steps.ts";
+import {
+  changedByChoice,
+  choiceAccess,
+  comparesOf,
+  readByChoice,
+  stepsOf,
+  valueCostOfChoice,
+} from "./txn-steps.ts";
 
 /** Runs `steps` if all compares succeed, or `otherwise` if any fails. Steps run atomically and in order. */
 export const txn = operation({
@@ -52,6 +59,7 @@ export const txn = operation({
   },
   isAudited: (operation) => stepsOf(operation).some(({ kind }) => kind === "delete-range"),
   acts: (operation, result) => actsOf(operation, result, result.revision),
+  valueCost: valueCostOfChoice,
   *apply(operation, draft) {
     const ran = forbiddenLease(operation, draft) ?? (yield* runTxn(operation, draft));
     if ("code" in ran) return { kind: "failure", failure: ran };

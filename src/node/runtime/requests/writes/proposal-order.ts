@@ -1,7 +1,12 @@
 import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
-import type { Failure } from "../../../../core/base/errors.ts";
+import { type Failure, failure } from "../../../../core/base/errors.ts";
 import type { Slot } from "../../../../core/base/ids.ts";
-import { OVERLAY_BYTES_MAX, ROOT_STAMP_MS, SLOT_KEYS_MAX } from "../../../../core/base/limits.ts";
+import {
+  OVERLAY_BYTES_MAX,
+  ROOT_STAMP_MS,
+  SLOT_BYTES_MAX,
+  SLOT_KEYS_MAX,
+} from "../../../../core/base/limits.ts";
 import { encodeShape } from "../../../../core/base/shape.ts";
 import { keyTagOf } from "../../../../core/kv/access/certified.ts";
 import type { Principal } from "../../../../core/kv/access/principal.ts";
@@ -35,6 +40,12 @@ export interface Proposal {
   /** The size that a step of a range delete counts as. */
   readonly stepBytes?: number;
 }
+
+const OVERSIZED = failure(
+  "too_large",
+  "not_applied",
+  `the values that the request reads and rewrites would take more than ${SLOT_BYTES_MAX / 2 ** 20} MiB of memory; split it into several`,
+);
 
 /** It only queries the compacted revision. */
 const NO_CHANGE: Operation = { kind: "compact", revision: 0 };
@@ -147,9 +158,14 @@ export class ProposalOrder {
     return { admitted: [], stepBytes };
   }
 
-  #queued(): Proposal {
-    const { machine } = this.#context.state;
-    const batch = this.#proposals.takeBatch();
+  #queued(): Proposal | undefined {
+    const { machine, sizeOf } = this.#context.state;
+    const { batch, oversized } = this.#proposals.takeBatch(sizeOf);
+    if (oversized !== undefined) {
+      if (oversized.origin !== undefined) this.#context.replies.refuse(oversized.origin, OVERSIZED);
+      return this.#queued();
+    }
+    if (batch.length === 0) return undefined;
     const keys = batch.reduce((sum, { command }) => sum + changedKeysMax(command.operation), 0);
     this.#wasCrowded = keys > SLOT_KEYS_MAX / 2;
     const limited = batch.map((one) => withFittingSteps(this.compactor.limited(one), this.#context));

@@ -3,19 +3,17 @@ import { BOUNDS, type Bounds } from "../../../../core/base/bounds.ts";
 import { equalBytes } from "../../../../core/base/bytes.ts";
 import type { Failure } from "../../../../core/base/errors.ts";
 import type { Slot } from "../../../../core/base/ids.ts";
-import { RANGE_READ_BYTES_MAX, SLOT_KEYS_MAX, VALUE_BYTES_MAX } from "../../../../core/base/limits.ts";
+import { SLOT_BYTES_MAX, SLOT_KEYS_MAX, VALUE_BYTES_MAX } from "../../../../core/base/limits.ts";
 import { SerialMap } from "../../../../core/base/serial-map.ts";
 import type { Batch, Operation } from "../../../../core/kv/command.ts";
-import { rewritesOf, workInKeys } from "../../../../core/kv/command.ts";
+import { slotBytesOf, workInKeys } from "../../../../core/kv/command.ts";
+import type { SizeOf } from "../../../../core/kv/operations/value-cost.ts";
 import type { Value } from "../../../../core/paxos/value.ts";
 import type { Origin } from "../../replies.ts";
 import type { EncodedCommand } from "./encoded-command.ts";
 
 /** The size of the commands waiting to be proposed. Further ones fail with `overloaded`. */
 export const QUEUED_BYTES_MAX = 64 * 1024 * 1024;
-
-/** A slot's changes are in memory together, and each rewritten value may be of the largest size. */
-const BATCH_REWRITES_MAX = Math.floor(RANGE_READ_BYTES_MAX / VALUE_BYTES_MAX);
 
 /** An admitted command. Its bytes are replicated unchanged, and its decoded form is applied locally. */
 export interface Admitted extends EncodedCommand {
@@ -109,30 +107,38 @@ export class Proposals {
     }
   }
 
-  /** The next batch: as many commands as fit, and at least one unless the queue is empty. */
-  takeBatch(): readonly Admitted[] {
-    const { batchCommands, batchBytes } = this.#bounds;
-    let bytes = 0;
-    let keys = 0;
-    let rewrites = 0;
+  /**
+   * The next batch: as many commands as fit into a slot. It is empty if the first one may not fit until the slots before it are
+   * applied. If it does not fit even then, it is returned as `oversized`. `storedSize` is as of the last applied slot.
+   */
+  takeBatch(storedSize: SizeOf): { readonly batch: readonly Admitted[]; readonly oversized?: Admitted } {
+    const { batchCommands, batchBytes, slotBytes } = this.#bounds;
+    let [bytes, keys, memory, unapplied] = [0, 0, 0, 0];
+    for (const proposed of this.#bySlot.values()) unapplied += proposed.bytes.length;
+    // A value grows by no more than the size of the commands that write it.
+    const sizeOf: SizeOf = (key) => Math.min(VALUE_BYTES_MAX, storedSize(key) + unapplied + bytes);
     let end = this.#head;
     while (end < this.#queue.length && !batchCommands.isReachedBy(end - this.#head)) {
       const next = this.#queue[end] as Admitted;
-      const nextBytes = next.bytes.length;
-      const nextKeys = workInKeys(next.command.operation);
-      rewrites += rewritesOf(next.command.operation).length;
+      keys += workInKeys(next.command.operation);
+      memory += slotBytesOf(next.command, sizeOf);
+      if (end === this.#head && memory > SLOT_BYTES_MAX)
+        return unapplied > 0 ? { batch: [] } : { batch: [], oversized: this.#take(end + 1)[0] as Admitted };
       const isFull =
-        batchBytes.isExceededBy(bytes + nextBytes) ||
-        keys + nextKeys > SLOT_KEYS_MAX ||
-        rewrites > BATCH_REWRITES_MAX;
+        batchBytes.isExceededBy(bytes + next.bytes.length) ||
+        keys > SLOT_KEYS_MAX ||
+        slotBytes.isExceededBy(memory);
       if (end > this.#head && isFull) break;
-      bytes += nextBytes;
-      keys += nextKeys;
+      bytes += next.bytes.length;
       end++;
     }
+    return { batch: this.#take(end) };
+  }
+
+  #take(end: number): readonly Admitted[] {
     const taken = this.#queue.slice(this.#head, end);
     this.#head = end;
-    this.#queuedBytes -= bytes;
+    for (const { bytes } of taken) this.#queuedBytes -= bytes.length;
     if (this.#head === this.#queue.length) {
       assert(this.#queuedBytes === 0, "an empty queue of commands holds no bytes");
       this.#queue = [];

@@ -1,4 +1,5 @@
-// Limits the memory that the results stored for retries take on this node, in all of its groups.
+// Limits the memory that the results stored for retries take on each node, in all of its groups. A write adds its result on
+// every member of its group, so the fullest of them decides.
 //
 // Anyone may write until the results take three quarters of the limit. From then on, the leader counts what each sender adds,
 // and refuses one that has taken too much of what is still free (Choudhury and Hahne 1998, "Dynamic queue length thresholds for
@@ -40,31 +41,36 @@ const UNCHARGED_PART = 1 / 256;
 /** A write with an idempotency key has a later deadline than this, and one with the default timeout an earlier one. */
 const LASTING_MS = 5 * 60_000;
 
+type Context = Pick<NodeContext, "alarms" | "clock" | "options" | "resultLevels" | "roster">;
+
 /** Decides at a leader whether there is memory for a write's result. */
 export class ResultBudget {
-  readonly #context: Pick<NodeContext, "alarms">;
+  readonly #context: Context;
   readonly #groups: { readonly all: readonly Group[] };
   readonly #bytesMax: number;
-  /** As of the last tick. */
-  #bytes = 0;
+  /** The level of the fullest node, as of the last tick. */
+  #level = 0;
   /** The bytes that each sender and each connection has added since the shared part was used up. */
   readonly #charged = new Map<string, number>();
   /** Whether the alarm names a sender that was refused since then. */
   #isReported = false;
 
-  constructor(context: Pick<NodeContext, "alarms" | "options">, groups: { readonly all: readonly Group[] }) {
+  constructor(context: Context, groups: { readonly all: readonly Group[] }) {
     this.#context = context;
     this.#groups = groups;
     this.#bytesMax = context.options.resultsBytesMax ?? RESULTS_BYTES_MAX;
   }
 
   tick(): void {
-    this.#bytes = 0;
-    for (const { state } of this.#groups.all) this.#bytes += state.machine.executed.bytes;
-    if (this.#bytes >= SHARED_PART * this.#bytesMax) return;
+    const { resultLevels, roster, clock } = this.#context;
+    let bytes = 0;
+    for (const { state } of this.#groups.all) bytes += state.machine.executed.bytes;
+    resultLevels.own = bytes / this.#bytesMax;
+    this.#level = resultLevels.fullest(roster.members, clock.nowMs());
+    if (this.#level >= SHARED_PART) return;
     if (this.#charged.size > 0) this.#charged.clear();
     this.#isReported = false;
-    if (this.#bytes < ALARM_PART * this.#bytesMax) this.#context.alarms.clear("results_full");
+    if (this.#level < ALARM_PART) this.#context.alarms.clear("results_full");
   }
 
   /**
@@ -72,16 +78,18 @@ export class ResultBudget {
    * member that has forwarded the write.
    */
   admit(group: Group, origin: Origin, write: EncodedCommand, clientLink = 0): Failure | undefined {
-    if (this.#bytes < SHARED_PART * this.#bytesMax) return undefined;
+    if (this.#level < SHARED_PART) return undefined;
+    const { resultLevels, clock } = this.#context;
+    const level = resultLevels.fullest(group.context.groupRoster.members, clock.nowMs());
+    if (level < SHARED_PART) return undefined;
     const { principal = "", source = "", command } = write;
     const { identity, operation } = command;
     // A retry adds nothing, and its client needs the answer.
     const client = boundClient(identity.client, textBytes(principal));
     if (group.state.machine.executed.has(client, identity.sequence)) return undefined;
-    if (this.#bytes >= MOVE_PART * this.#bytesMax && isDeferrableCopy(operation, group))
-      return this.#refusal("shard moves");
+    if (level >= MOVE_PART && isDeferrableCopy(operation, group)) return this.#refusal("shard moves");
     const hasPriority = admissionOf(operation) !== "queued";
-    const freeBytes = this.#bytesMax * (hasPriority ? PRIORITY_FACTOR : 1) - this.#bytes;
+    const freeBytes = this.#bytesMax * ((hasPriority ? PRIORITY_FACTOR : 1) - level);
     if (freeBytes <= 0) return this.#refusal("all clients");
     const name = idOfSender(principal) || source;
     // A sender's kinds of writes are charged separately, so that its idempotency keys do not stop its other writes.

@@ -1,4 +1,4 @@
-import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../../../core/base/limits.ts";
+import { VALUE_BYTES_MAX } from "../../../../core/base/limits.ts";
 import { type Operation, rewritesOf } from "../../../../core/kv/command.ts";
 import { keyText } from "../../../../core/kv/key-text.ts";
 import type { GroupContext } from "../../group-context.ts";
@@ -11,8 +11,6 @@ type Context = Pick<GroupContext, "state" | "proposals">;
  */
 export class RewrittenValues {
   readonly #context: Context;
-  /** The lengths of the values that were read in this iteration. */
-  readonly #storedBytes = new Map<string, number>();
   /** What the pending commands add to each value. Computed when an iteration first needs it. */
   #addedBytes: Map<string, number> | undefined;
 
@@ -27,23 +25,17 @@ export class RewrittenValues {
   extraBytesOf(operation: Operation): number {
     let bytes = 0;
     for (const { key, addedBytes } of rewritesOf(operation)) {
-      // The command is not validated yet, and storage cannot look up such a key.
-      if (key.length > KEY_BYTES_MAX) continue;
       this.#addedBytes ??= this.#pendingAdditions();
       const text = keyText(key);
-      const stored = this.#storedBytes.get(text) ?? this.#context.state.reader.get(key)?.value.length ?? 0;
       const added = this.#addedBytes.get(text) ?? 0;
-      this.#storedBytes.set(text, stored);
       this.#addedBytes.set(text, added + addedBytes);
-      bytes += Math.min(VALUE_BYTES_MAX, stored + added);
+      bytes += Math.min(VALUE_BYTES_MAX, this.#context.state.sizeOf(key) + added);
     }
     return Math.ceil(bytes / 2);
   }
 
   /** Call at the end of each iteration. */
   forget(): void {
-    if (this.#addedBytes === undefined) return;
-    this.#storedBytes.clear();
     this.#addedBytes = undefined;
   }
 

@@ -8,7 +8,7 @@ import {
   PRINCIPALS_MAX,
 } from "../../../../core/base/limits.ts";
 import { idOfSender } from "../../../../core/kv/access/rights.ts";
-import { tooLarge } from "../../../../core/kv/arguments/invalid-reasons.ts";
+import { badRequest, tooLarge } from "../../../../core/kv/arguments/invalid-reasons.ts";
 import type { Batch, Command, Operation } from "../../../../core/kv/command.ts";
 import {
   addsExpiries,
@@ -106,7 +106,7 @@ export class Writes {
         isFull:
           this.#proposals.isFull || (!state.hasCapacity && command.operation.kind !== "lease-keep-alive"),
         expiries: machine.expiries.size,
-        principals: machine.principals.used + this.#pendingPrincipals(command.operation),
+        principals: this.#principalsBefore(command.operation),
         clusterVersion: isFinish ? this.#context.disks.commonVersion : usableVersion(this.#context),
         noSpace: noSpace && this.#mayExceedSpace(command.operation, principal) ? undefined : noSpace,
       });
@@ -178,11 +178,14 @@ export class Writes {
   }
 
   /** The state machine does not limit `principal-create`, and clients cannot decode a table far beyond the limit. */
-  #pendingPrincipals({ kind }: Operation): number {
-    if (kind !== "principal-create") return 0;
-    return this.#proposals.pending.filter(
-      (other) => other.kind === kind || (other.kind === "change-access" && addsRow(other.change)),
-    ).length;
+  #principalsBefore(operation: Operation): number {
+    const { principals } = this.#context.state.machine;
+    // A repeated request adds nothing, and needs its answer.
+    if (operation.kind !== "principal-create" || principals.get(operation.id) !== undefined) return 0;
+    const pending = this.#proposals.pending.filter(
+      (other) => other.kind === operation.kind || (other.kind === "change-access" && addsRow(other.change)),
+    );
+    return principals.used + pending.length;
   }
 
   /** A holder must not renew a different lease that has reused its lease's id. */
@@ -309,7 +312,7 @@ export function admissionRefusal({ identity, operation }: Command, load: Load): 
   }
   if (load.noSpace !== undefined && needsSpace(operation)) return load.noSpace;
   if (load.principals >= PRINCIPALS_MAX && operation.kind === "principal-create") {
-    return overloaded(
+    return badRequest(
       `the cluster has reached its limit of ${PRINCIPALS_MAX} principals; revoke unused ones`,
     );
   }

@@ -3,7 +3,12 @@ import { modifyOperation } from "../../../../../src/client/arguments/operations.
 import { txnOperation } from "../../../../../src/client/arguments/txn.ts";
 import { BOUNDS } from "../../../../../src/core/base/bounds.ts";
 import { BALLOT_ZERO, slot } from "../../../../../src/core/base/ids.ts";
-import { BATCH_BYTES_MAX, BATCH_COMMANDS_MAX, SLOT_KEYS_MAX } from "../../../../../src/core/base/limits.ts";
+import {
+  BATCH_BYTES_MAX,
+  BATCH_COMMANDS_MAX,
+  SLOT_KEYS_MAX,
+  VALUE_BYTES_MAX,
+} from "../../../../../src/core/base/limits.ts";
 import type { Batch, Command } from "../../../../../src/core/kv/command.ts";
 import type { LinkId } from "../../../../../src/core/transport/service.ts";
 import { Proposals } from "../../../../../src/node/runtime/requests/writes/proposals.ts";
@@ -19,17 +24,19 @@ function enqueue(proposals: Proposals, id: number, bytes: number, command = COMM
   proposals.enqueue({ origin: { link: 1 as LinkId, id }, bytes: new Uint8Array(bytes), command });
 }
 
+const batchOf = (proposals: Proposals, valueBytes = 0) => proposals.takeBatch(() => valueBytes).batch;
+
 t.test("a batch takes commands in order of arrival, up to its bounds", async (t) => {
   const proposals = new Proposals();
   for (let id = 0; id < BATCH_COMMANDS_MAX + 1; id++) enqueue(proposals, id, 1);
-  const first = proposals.takeBatch();
+  const first = batchOf(proposals);
   t.equal(first.length, BATCH_COMMANDS_MAX);
   t.equal(first[0]?.origin?.id, 0);
   t.strictSame(
-    proposals.takeBatch().map((one) => one.origin?.id),
+    batchOf(proposals).map((one) => one.origin?.id),
     [BATCH_COMMANDS_MAX],
   );
-  t.strictSame(proposals.takeBatch(), []);
+  t.strictSame(batchOf(proposals), []);
 });
 
 t.test("a command larger than a batch is a batch of its own", async (t) => {
@@ -38,15 +45,15 @@ t.test("a command larger than a batch is a batch of its own", async (t) => {
   enqueue(proposals, 2, BATCH_BYTES_MAX + 1);
   enqueue(proposals, 3, 10);
   t.strictSame(
-    proposals.takeBatch().map((one) => one.origin?.id),
+    batchOf(proposals).map((one) => one.origin?.id),
     [1],
   );
   t.strictSame(
-    proposals.takeBatch().map((one) => one.origin?.id),
+    batchOf(proposals).map((one) => one.origin?.id),
     [2],
   );
   t.strictSame(
-    proposals.takeBatch().map((one) => one.origin?.id),
+    batchOf(proposals).map((one) => one.origin?.id),
     [3],
   );
 });
@@ -68,11 +75,11 @@ t.test("the commands of one batch change no more keys than one slot may", async 
   enqueue(proposals, 4, 10, range(1));
   enqueue(proposals, 5, 10, range(SLOT_KEYS_MAX));
   enqueue(proposals, 6, 10);
-  const batches = Array.from({ length: 4 }, () => proposals.takeBatch().map((one) => one.origin?.id));
+  const batches = Array.from({ length: 4 }, () => batchOf(proposals).map((one) => one.origin?.id));
   t.strictSame(batches, [[1, 2, 3], [4], [5], [6]]);
 });
 
-t.test("a batch of appends to the largest values writes at most 64 MiB", async (t) => {
+t.test("a batch of appends to the largest values fits the memory budget", async (t) => {
   const proposals = new Proposals();
   const append = { op: "append", argument: "x" } as const;
   const operations = [
@@ -82,8 +89,8 @@ t.test("a batch of appends to the largest values writes at most 64 MiB", async (
   for (let id = 0; id < 50; id++)
     for (const operation of operations) enqueue(proposals, id, 10, { ...COMMAND, operation });
   t.strictSame(
-    Array.from({ length: 3 }, () => proposals.takeBatch().length),
-    [42, 42, 16],
+    Array.from({ length: 3 }, () => batchOf(proposals, VALUE_BYTES_MAX).length),
+    [14, 14, 14],
   );
 });
 
@@ -91,7 +98,7 @@ t.test("the queue is bounded by count and by bytes", async (t) => {
   const many = new Proposals();
   for (let id = 0; id < BOUNDS.queuedCommands.max; id++) enqueue(many, id, 0);
   t.equal(many.isFull, true);
-  many.takeBatch();
+  batchOf(many);
   t.equal(many.isFull, false);
   const large = new Proposals();
   for (let id = 0; id < 64; id++) enqueue(large, id, 1024 * 1024);
@@ -131,7 +138,7 @@ t.test("a transaction that reads a range has a slot to itself", async (t) => {
   const proposals = new Proposals();
   const operation = txnOperation({ if: [{ range: { prefix: "a" }, exists: true }] });
   for (const id of [1, 2]) enqueue(proposals, id, 10, { ...COMMAND, operation });
-  t.equal(proposals.takeBatch().length, 1);
+  t.equal(batchOf(proposals).length, 1);
 });
 
 t.test("updates that compare and read single keys, as Kubernetes sends them, share a slot", async (t) => {
@@ -142,5 +149,5 @@ t.test("updates that compare and read single keys, as Kubernetes sends them, sha
     else: [{ get: "a" }],
   });
   for (const id of [1, 2, 3]) enqueue(proposals, id, 10, { ...COMMAND, operation });
-  t.equal(proposals.takeBatch().length, 3);
+  t.equal(batchOf(proposals).length, 3);
 });

@@ -20,9 +20,9 @@ function keyed(repeatableMs = 600_000) {
   return { identity: { client, sequence: 1, repeatableMs }, timeoutMs: 1_000 };
 }
 
-async function startCluster() {
+async function startCluster(size = 3) {
   const run = { seed: 1, crypto: new SystemCrypto(), settle: settledPromises };
-  const cluster = new SlowCluster(run, { keeping: KEEPING });
+  const cluster = new SlowCluster(run, { keeping: KEEPING, size });
   await cluster.play(cluster.host.sleep(10_000));
   const leader = present(
     cluster.members.find(({ isServing }) => isServing),
@@ -120,6 +120,37 @@ t.test("the groups of a node share one limit", async (t) => {
     const bytes = leader.groups.reduce((sum, { state }) => sum + state.machine.executed.bytes, 0);
     t.ok(refused > 0 && bytes < BYTES_MAX, `${bytes} bytes`);
     await connect().put("s/{1}", "other");
+  });
+});
+
+t.test("a member of several groups decides for their leaders, and still serves other clients", async (t) => {
+  const { cluster, connect, play } = await startCluster(5);
+  await play(async () => {
+    const [heavy, other] = [connect(), connect()];
+    await heavy.shards.spread("s/", 2);
+    await heavy.shards.settled({ timeoutMs: 60_000 });
+    const { groups } = (await heavy.shards.view()).map;
+    const shared = present(
+      cluster.members.find(({ id }) => groups.every(({ members }) => members.includes(id))),
+      "a node is in both groups",
+    );
+    for (const { id, members } of groups)
+      await failureOf(heavy.shards.operator(id).handOver(`n${members.find((one) => one !== shared.id)}`));
+    await failureOf(heavy.operator.handOver(shared.name));
+    t.same(
+      shared.groups.map(({ isLeading }) => isLeading),
+      [true, false, false],
+    );
+    const { leaseId } = await other.grantLease({ ttlMs: 600_000 });
+    for (let [tag, refused] = [0, 0]; refused < 10; tag++) {
+      const write = heavy.put(`s/{${tag % 10}}`, "x".repeat(3_900), { ...keyed(), previous: true });
+      if (await failureOf(write)) refused++;
+      await cluster.host.sleep(20);
+    }
+    const bytes = shared.groups.reduce((sum, { state }) => sum + state.machine.executed.bytes, 0);
+    t.ok(bytes > 0.75 * BYTES_MAX && bytes < BYTES_MAX, `${bytes} bytes`);
+    await other.keepLeaseAlive(leaseId);
+    await other.put("plain", "1");
   });
 });
 

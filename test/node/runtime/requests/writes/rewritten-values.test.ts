@@ -29,7 +29,7 @@ t.test("a request needs space for the values that it rewrites, however small it 
 t.test("queued appends count with the size that their value will have", async (t) => {
   const { cluster, client, ended, leader } = virtualCluster(3);
   await ended(client.put("log", new Uint8Array(20_000)));
-  const appends = Array.from({ length: 20 }, () =>
+  const appends = Array.from({ length: 8 }, () =>
     client.modify("log", { op: "append", argument: "x".repeat(1000) }),
   );
   for (const { storage } of cluster.members) storage.stall("log");

@@ -150,4 +150,6 @@ t.test("concurrent requests cannot exceed the limit on principals", async (t) =>
   const users = Array.from({ length: PRINCIPALS_MAX + 5 }, (_, at) => admin.createPrincipal(`u${at}`, user));
   await cluster.ended(Promise.allSettled([...roles, ...users]));
   t.equal((await cluster.ended(admin.principals())).principals.length, PRINCIPALS_MAX - roles.length);
+  t.equal(await cluster.codeOf(admin.createPrincipal("another", user)), "bad_request");
+  t.equal(await cluster.codeOf(admin.createPrincipal("u0", user)), "principal_exists");
 });
