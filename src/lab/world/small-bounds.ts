@@ -44,7 +44,7 @@ const SMALL: Readonly<Record<keyof Bounds, readonly number[]>> = {
   etcdFragmentBytes: [1, 500],
   etcdRecentBytes: [1000, 10_000],
   etcdLists: [0, 1],
-  slotBytes: [300, 3000],
+  slotBytes: [100, 1000],
 };
 
 export const BOUND_NAMES = Object.keys(SMALL) as readonly (keyof Bounds)[];

@@ -10,6 +10,7 @@ testKeptMutants(t, [
   { mutant: "group-stamps-with-any-clock", seed: 112, rule: /^I25 nothing expires early/, hasShards: true },
   { mutant: "stale-history-continues-anywhere", seed: 13, rule: /^a history has no gaps/, hasShards: true },
   { mutant: "recovery-outruns-restore", seed: 12, rule: /^revisions rise across a restore/, hasShards: true },
+  { mutant: "unable-group-leader-stays", seed: 2, rule: /^I46 a connected quorum/, hasShards: true },
 ]);
 
 /** Generated tests, which keep their own seeds. */

@@ -18,8 +18,7 @@ export const SERVICE_MUTANTS: readonly Mutant[] = [
     breaks: "a leader fills a slot by the size of the requests, whatever values they return and rewrite",
     invariants: [55],
     detectors: [SWARM],
-    apply: () =>
-      override(commands, "slotBytesOf", (slotBytesOf) => (command) => slotBytesOf(command, () => 0)),
+    apply: () => override(commands, "slotBytesOf", () => () => 0),
   },
   {
     name: "unable-group-leader-stays",
