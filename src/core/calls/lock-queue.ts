@@ -115,11 +115,13 @@ export class LockQueue {
     const { older, revision } = await this.#place(key, token);
     if (older.length > 0) return undefined;
     if (own?.record.version !== 1) return { key, token, revision };
-    return this.#rewrite(key, token).catch((error: unknown) => {
-      // A full store must not cost a holder its lock.
-      if (hasCode(error, "no_space")) return { key, token, revision };
-      throw error;
-    });
+    const step: TxnStep = { kind: "update", key, value: undefined, previous: false, lifetime: KEPT };
+    // A full store must not cost a holder its lock.
+    const written = await this.#store
+      .write(when([is(key, "create-revision", token)], step))
+      .catch((error: unknown) => (hasCode(error, "no_space") ? undefined : Promise.reject(error)));
+    if (written?.succeeded === false) throw lostPlace();
+    return { key, token, revision: written?.revision ?? revision };
   }
 
   /** All entries with their values, the holder first. */
@@ -212,13 +214,8 @@ export class LockQueue {
               ...put,
             }),
       );
-      if (succeeded)
-        return {
-          key,
-          token: own?.record.createRevision ?? revision,
-          revision,
-          isNew: !own,
-        };
+      const token = own?.record.createRevision ?? revision;
+      if (succeeded) return { key, token, revision, isNew: !own };
       [own] = (await this.#store.read({ ...range, keysOnly: true })).items;
       // Such a key would be older than its place in the queue, so it could displace the holder.
       if (own !== undefined && own.record.leaseId !== leaseId) {
@@ -260,13 +257,6 @@ export class LockQueue {
       if (older.length === 0 || own.record.modRevision !== entry.revision) return;
       if ((await this.#store.write(removal(entry, older[0]))).succeeded) return;
     }
-  }
-
-  async #rewrite(key: Uint8Array, token: number): Promise<Acquired> {
-    const step: TxnStep = { kind: "update", key, value: undefined, previous: false, lifetime: KEPT };
-    const { succeeded, revision } = await this.#store.write(when([is(key, "create-revision", token)], step));
-    if (!succeeded) throw lostPlace();
-    return { key, token, revision };
   }
 
   async #place(key: Uint8Array, token: number) {
@@ -330,21 +320,14 @@ export function when(compares: readonly Compare[], step: TxnStep): Choice {
   return { compares, steps: [step], otherwise: [] };
 }
 
-/** Requires that an entry is still in the queue. */
-function remains(entry: RangeItem | undefined): Compare[] {
-  if (entry === undefined) return [];
-  return [
-    is(entry.key, "create-revision", entry.record.createRevision),
-    is(entry.key, "lease", entry.record.leaseId),
-  ];
-}
-
+/** Removes an entry that nobody has written since, and if `behind` is given, only while that entry is still in the queue. */
 function removal({ key, revision }: Entry, behind?: RangeItem): Choice {
-  return when([is(key, "mod-revision", revision), ...remains(behind)], {
-    kind: "delete",
-    key,
-    previous: false,
-  });
+  const compares = [is(key, "mod-revision", revision)];
+  if (behind !== undefined) {
+    const { createRevision, leaseId } = behind.record;
+    compares.push(is(behind.key, "create-revision", createRevision), is(behind.key, "lease", leaseId));
+  }
+  return when(compares, { kind: "delete", key, previous: false });
 }
 
 function throwIfAborted(signal: AbortSignal): void {
