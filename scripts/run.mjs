@@ -24,6 +24,10 @@ const PROGRAMS = {
       "test/checks/torture/hardship-command.ts",
       "a long catch-up, hostile datagrams, or many clients at once",
     ],
+    memory: [
+      "test/checks/memory/command.ts",
+      "sends the largest requests, a thousand at once, and measures memory",
+    ],
     "disk-faults": [
       "test/checks/disk-faults/command.ts",
       "fills, damages and removes the storage of one node",

@@ -206,14 +206,14 @@ export class Client {
    * Internal: like `limitedTo`, for the gateway process. The node attributes the view's requests to the principal of
    * `rights`, and records `source` in the audit trail. A view of a restricted view keeps its permissions.
    */
-  onBehalfOf({ rights, source }: Proxied & { readonly rights?: Rights | undefined }): Client {
+  onBehalfOf({ rights, source, memory }: Proxied & { readonly rights?: Rights | undefined }): Client {
     const limits = {
       rights: this.#view?.rights ?? rights,
       calls: this.#calls,
       writer: this.#writer,
       updates: this.#updates,
     };
-    return new Client(this.#options, this.#system, { ...limits, proxy: { source } });
+    return new Client(this.#options, this.#system, { ...limits, proxy: { source, memory } });
   }
 
   /** The members as last reported by a node; empty before the first reply. */

@@ -1,3 +1,4 @@
+import type { Account } from "../../core/admission/gateway-memory.ts";
 import type { Bounds } from "../../core/base/bounds.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import type { GroupId } from "../../core/base/ids.ts";
@@ -38,6 +39,8 @@ const TIME_AGE_MS_MAX = 60_000;
 export interface Proxied {
   /** The client's IP address, for the audit trail. */
   readonly source?: string | undefined;
+  /** Counts all answers that the view receives. */
+  readonly memory?: Account | undefined;
 }
 
 export interface ClientSession {
@@ -78,6 +81,7 @@ export class Caller {
       principal: session.rights && senderOf(session.rights),
       reader: session.proxy && session.rights && senderOf(session.rights),
       source: session.proxy?.source?.slice(0, SOURCE_CHARACTERS_MAX),
+      memory: session.proxy?.memory,
       timeoutMs: this.timeoutMs,
       refreshTime: () => this.#refreshTime(),
     };

@@ -1,3 +1,4 @@
+import type { Account } from "../../core/admission/gateway-memory.ts";
 import { type Failure, failure, KvdError } from "../../core/base/errors.ts";
 import { KEY_BYTES_MAX } from "../../core/base/limits.ts";
 import type { Clock } from "../../core/base/seams.ts";
@@ -40,6 +41,7 @@ export interface ExchangeContext {
   /** The gateway client's principal, used for read accounting, and its address. */
   readonly reader: string | undefined;
   readonly source: string | undefined;
+  readonly memory: Account | undefined;
   /** The default request timeout. */
   readonly timeoutMs: number;
   /** Refreshes cluster time. Resolves even on failure. */
@@ -73,6 +75,10 @@ abstract class Exchange<Answer> implements CallOptions {
     this.waitMs = options.waitMs ?? 0;
     this.requester = options.requester;
     this.#signal = options.signal;
+  }
+
+  get memory(): Account | undefined {
+    return this.context.memory;
   }
 
   abstract request(id: number, timeoutMs: number): Request;

@@ -5,6 +5,7 @@
 
 import { assert, present } from "../base/assert.ts";
 import type { Timers } from "../base/seams.ts";
+import { GatewayMemory } from "./gateway-memory.ts";
 import { Share } from "./share.ts";
 import { Uploads } from "./uploads.ts";
 
@@ -45,6 +46,7 @@ interface Work {
 export class Intake {
   /** Large request bodies also queue here, after their headers have been read. */
   readonly uploads: Uploads;
+  readonly memory = new GatewayMemory();
   readonly #timers: Pick<Timers, "soon">;
   readonly #root = new Share<Work>();
   /** To save callbacks, the budget is renewed only after it is spent. */

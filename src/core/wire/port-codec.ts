@@ -21,7 +21,7 @@ export const UNSENT_BYTES_MAX = 32 * 1024 * 1024;
 export const BEGUN = 0;
 export const HELLO = Uint8Array.of(0);
 
-const [WELCOME, REPLY, PAGE, CHANGES] = [0, 1, 2, 3];
+const [WELCOME, REPLY, PAGE, CHANGES, NEED] = [0, 1, 2, 3, 5];
 /**
  * The node sends this when a user may have lost a permission. The gateway then refreshes permissions before forwarding
  * further responses.
@@ -59,6 +59,14 @@ export interface CallHead {
   /** Requests a `Page` instead of a record or range, and `Changes` instead of events. */
   readonly forEtcd: boolean;
   readonly pages: PageQueries;
+  /** The node does not begin a write that may return more, but sends a `Need`. 0 means no limit. */
+  readonly resultBytesMax: number;
+}
+
+/** The memory that the gateway must reserve for the result of a write, before it sends that again. */
+export interface Need {
+  readonly id: number;
+  readonly bytes: number;
 }
 
 export interface Page extends EtcdPage {
@@ -91,12 +99,15 @@ export interface Answer extends Omit<Reply, "body"> {
 export type NodeMessage = { readonly timeMs: number } & (
   | { readonly clusterId: Uint8Array }
   | { readonly answer: Answer }
+  | { readonly need: Need }
 );
 
 type Message = readonly [head: Uint8Array, body: Uint8Array];
 
-export function encodeCallHead({ timeoutMs, sender, connection, forEtcd, pages }: CallHead): Uint8Array {
+export function encodeCallHead(head: CallHead): Uint8Array {
+  const { timeoutMs, sender, connection, forEtcd, resultBytesMax, pages } = head;
   const writer = new protobuf.Writer().uint32(timeoutMs).string(sender).uint32(connection).bool(forEtcd);
+  writer.uint32(resultBytesMax);
   for (const queries of [pages.success, pages.failure]) {
     writer.uint32(queries.length);
     for (const { start, end = EMPTY_BYTES, limit, keysOnly, counts, isBefore } of queries)
@@ -122,6 +133,7 @@ export function decodeCall(message: Uint8Array): {
     sender: reader.string(),
     connection: reader.uint32(),
     forEtcd: reader.bool(),
+    resultBytesMax: reader.uint32(),
     pages: { success: readQueries(reader), failure: readQueries(reader) },
   };
   const payload = message.subarray(reader.pos);
@@ -140,6 +152,10 @@ function readQueries(reader: protobuf.Reader): PageQuery[] {
 
 export function encodeWelcome(clusterId: Uint8Array, timeMs: number): Message {
   return [begin(WELCOME, timeMs).finish(), clusterId];
+}
+
+export function encodeNeed({ id, bytes }: Need, timeMs: number): Message {
+  return [begin(NEED, timeMs).double(id).uint32(bytes).finish(), EMPTY_BYTES];
 }
 
 /** `etcdRequest` is the request, if its call is `forEtcd`. */
@@ -183,6 +199,7 @@ export function decodeNodeMessage(message: Uint8Array): NodeMessage {
   const reader = new protobuf.Reader(message);
   const [kind, timeMs] = [reader.uint32(), reader.double()];
   if (kind === WELCOME) return { timeMs, clusterId: message.slice(reader.pos) };
+  if (kind === NEED) return { timeMs, need: { id: reader.double(), bytes: reader.uint32() } };
   if (kind === REPLY) {
     const answer = decodeReply(message.subarray(reader.pos));
     assert(typeof answer !== "string", "the gateway can read the replies of its own node");

@@ -2,6 +2,7 @@ import { Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Client } from "../../client/client.ts";
 import type { ReadLevel, ReadOptions, RequestOptions } from "../../client/options.ts";
+import type { Account } from "../../core/admission/gateway-memory.ts";
 import { BOUNDS, type Bounds } from "../../core/base/bounds.ts";
 import { toHex } from "../../core/base/bytes.ts";
 import type { Clock, Crypto, Timers } from "../../core/base/seams.ts";
@@ -22,6 +23,7 @@ import { touchKey } from "./http/keys.ts";
 import { Parameters } from "./http/parameters.ts";
 import { doubtful, type Problem, problemOf } from "./http/problem.ts";
 import type { Answer, Context, Input, Method, Route } from "./http/route.ts";
+import type { Transfer } from "./transfer.ts";
 
 /** The parts of a request that its handling depends on. The simulator makes them without a server. */
 interface Request extends Pick<FastifyRequest, "id" | "method" | "headers" | "params" | "body" | "ip"> {
@@ -46,6 +48,13 @@ export interface RequestScope {
   readonly clock: Clock;
   /** BOUNDS by default. */
   readonly bounds?: Bounds;
+  readonly pause: Body["pause"];
+  readonly memory: Account;
+}
+
+/** What paces a response. `pause` is awaited between the chunks of a large one. */
+interface Outlet {
+  readonly transfer: Transfer;
   readonly pause: Body["pause"];
 }
 
@@ -83,6 +92,7 @@ export async function exchange(found: Route, request: Request, scope: RequestSco
   });
   // A read may have waited for later writes. A change has been applied by now, so its client must learn the outcome.
   if (route.access !== "write" && ["GET", "HEAD"].includes(request.method)) refuseRevoked(scope.principal);
+  if (answer.body.kind === "stream") scope.memory.isStream = true;
   return answer;
 }
 
@@ -96,9 +106,12 @@ function refuseRevoked({ isRevoked }: Principal): void {
 function clientFor(
   { access }: Route,
   { ip }: Request,
-  { client, principal: { rights } }: RequestScope,
+  { client, principal: { rights }, memory }: RequestScope,
 ): Client {
-  return rights === undefined && access !== "write" ? client : client.onBehalfOf({ rights, source: ip });
+  // Probes must not wait for memory.
+  const isData = access === "read" || access === "write";
+  if (rights === undefined && !isData) return client;
+  return client.onBehalfOf({ rights, source: ip, memory: isData ? memory : undefined });
 }
 
 /** The response to a request that has failed. */
@@ -180,16 +193,17 @@ function contextOf(input: Input, request: Request, scope: RequestScope): Context
     isOver: false,
   };
   const common = timeoutMs === undefined ? { requester } : { requester, timeoutMs };
-  const gone = new AbortController();
+  const [gone, ending] = [new AbortController(), new AbortController()];
+  const end = (): void => ending.abort();
   reply.raw.once("close", () => {
     requester.isOver = true;
+    // With the `signal` option, Node 20 never removes a listener that has outlived a garbage collection.
+    scope.stopping.removeEventListener("abort", end);
     gone.abort();
   });
   const timing: RequestOptions = { ...common, signal: gone.signal };
-  const ending = new AbortController();
-  const end = (): void => ending.abort();
   if (scope.stopping.aborted) end();
-  scope.stopping.addEventListener("abort", end, { signal: gone.signal });
+  scope.stopping.addEventListener("abort", end);
   principal.whenRevoked(end, gone.signal);
   return {
     client: scope.client,
@@ -199,6 +213,7 @@ function contextOf(input: Input, request: Request, scope: RequestScope): Context
     clock: scope.clock,
     timers: scope.timers,
     bounds: scope.bounds ?? BOUNDS,
+    memory: scope.memory,
     timing,
     // A change that has begun continues after its caller disconnects: aborting it would only make its outcome unknown.
     change: common,
@@ -208,36 +223,35 @@ function contextOf(input: Input, request: Request, scope: RequestScope): Context
   };
 }
 
-/** Writes a response, awaiting `pause` between the chunks of a large one. */
-export function send(
-  reply: FastifyReply,
-  answer: Answer,
-  client: Client,
-  pause: Body["pause"],
-): FastifyReply {
+/** Writes a response. */
+export function send(reply: FastifyReply, answer: Answer, client: Client, outlet: Outlet): FastifyReply {
   reply.code(answer.status).headers({ ...clusterHeaders(client), ...answer.headers });
   const { body } = answer;
   switch (body.kind) {
     case "none":
       return reply.send();
     case "json":
-      return sendJson(reply.type("application/json; charset=utf-8"), body.value, pause);
+      return sendJson(reply.type("application/json; charset=utf-8"), body.value, outlet);
     case "bytes":
+      outlet.transfer.awaitClient(body.bytes.length);
       return reply
         .type(body.type)
         .send(Buffer.from(body.bytes.buffer, body.bytes.byteOffset, body.bytes.length));
     case "text":
+      outlet.transfer.awaitClient(body.text.length);
       return reply.type("text/plain; charset=utf-8").send(body.text);
     case "stream":
       // Disable nginx response buffering, which would delay events.
       reply.header("X-Accel-Buffering", "no");
-      return sendChunks(reply.type(`${body.type}; charset=utf-8`), body.chunks);
+      return sendChunks(reply.type(`${body.type}; charset=utf-8`), outlet.transfer.pieces(body.chunks));
   }
 }
 
-function sendJson(reply: FastifyReply, value: object, pause: Body["pause"]): FastifyReply {
+function sendJson(reply: FastifyReply, value: object, { transfer, pause }: Outlet): FastifyReply {
   const pieces = jsonPieces(value);
   const first = pieces.next().value ?? "";
+  transfer.memory.holdAtLeast(2 * first.length);
+  transfer.awaitClient(0);
   if (first.endsWith("\n")) return reply.send(first);
   async function* all(): AsyncIterable<string> {
     yield first;
@@ -246,7 +260,7 @@ function sendJson(reply: FastifyReply, value: object, pause: Body["pause"]): Fas
       yield piece;
     }
   }
-  return sendChunks(reply, all());
+  return sendChunks(reply, transfer.pieces(all()));
 }
 
 /**

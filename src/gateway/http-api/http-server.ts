@@ -196,13 +196,15 @@ export class HttpServer {
       handler: async (request, reply) => {
         const { client, crypto, timers, clock } = this.#services;
         const principal = this.#principals.get(request) as Principal;
+        const transfer = this.#gate.transferOf(request);
         const scope = { client, stopping: this.#stopping.signal, principal, reply, crypto, timers, clock };
         const answer = await this.#gate.serve(request, (pause) =>
-          exchange(route, request, { ...scope, pause }),
+          exchange(route, request, { ...scope, pause, memory: transfer.memory }),
         );
-        return send(reply.header("Kvd-Request-Id", request.id), answer, client, () =>
-          this.#gate.pause(request),
-        );
+        return send(reply.header("Kvd-Request-Id", request.id), answer, client, {
+          transfer,
+          pause: () => this.#gate.pause(request),
+        });
       },
     });
   }
@@ -236,7 +238,11 @@ export class HttpServer {
     const { client } = this.#services;
     reply.header("Kvd-Request-Id", request.id);
     const reset = request.method === "GET" ? resetInsteadOf(error, problem, request.headers) : undefined;
-    if (reset !== undefined) return send(reply, reset, client, () => this.#gate.pause(request));
+    if (reset !== undefined)
+      return reply
+        .code(200)
+        .headers({ ...clusterHeaders(client), ...reset.headers })
+        .send(reset.text);
     return reply
       .code(problem.status)
       .headers({ ...clusterHeaders(client), ...problem.headers })

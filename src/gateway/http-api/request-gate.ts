@@ -2,12 +2,14 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Client } from "../../client/client.ts";
 import type { Intake } from "../../core/admission/intake.ts";
 import type { Upload } from "../../core/admission/uploads.ts";
+import { present } from "../../core/base/assert.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
 import { DEFAULT_TIMEOUT_MS, VALUE_BYTES_MAX } from "../../core/base/limits.ts";
 import type { Clock, Timers } from "../../core/base/seams.ts";
 import { timeoutOf } from "./exchange.ts";
 import type { Body } from "./http/body.ts";
 import type { Route } from "./http/route.ts";
+import { Transfer } from "./transfer.ts";
 
 /** A single socket read returns this much anyway, so smaller bodies are not queued. */
 const SMALL_BODY_BYTES = 64 * 1024;
@@ -29,6 +31,7 @@ interface GateServices {
 export class RequestGate {
   readonly #services: GateServices;
   readonly #uploadOf = new WeakMap<FastifyRequest, Upload>();
+  readonly #transferOf = new WeakMap<FastifyRequest, Transfer>();
 
   constructor(services: GateServices) {
     this.#services = services;
@@ -40,7 +43,24 @@ export class RequestGate {
     await this.#wait(route, sender, request);
     const bytes = await this.#expectedBytes(route, request);
     // Oversized bodies are rejected without being read.
-    if (bytes <= SMALL_BODY_BYTES || bytes > (route.bodyBytesMax ?? 0) || request.socket.destroyed) return;
+    const isRead = bytes <= (route.bodyBytesMax ?? 0) && !request.socket.destroyed;
+    if (isRead && bytes > SMALL_BODY_BYTES) await this.#awaitUpload(route, sender, reply, bytes);
+    const { intake, timers } = this.#services;
+    const transfer = new Transfer(reply, sender, intake.memory, timers);
+    this.#transferOf.set(request, transfer);
+    if (!isRead || bytes === 0) return;
+    const isChunked = request.headers["transfer-encoding"] !== undefined;
+    if (!transfer.memory.receive(isChunked ? (route.bodyBytesMax ?? 0) : bytes)) throw new KvdError(TOO_MUCH);
+    transfer.awaitClient(bytes);
+  }
+
+  /** Call for a request that has entered. */
+  transferOf(request: FastifyRequest): Transfer {
+    return present(this.#transferOf.get(request), "a request enters before it is served");
+  }
+
+  async #awaitUpload(route: Route, sender: string, reply: FastifyReply, bytes: number): Promise<void> {
+    const { request } = reply;
     // In a long queue, each body would be read just before its client times out, wasting all the work.
     const waitMs = (timeoutOf(route, request) ?? DEFAULT_TIMEOUT_MS) / 2;
     await new Promise<void>((begin, reject) => {
@@ -58,16 +78,20 @@ export class RequestGate {
 
   /** Runs `work` for a request whose body has arrived, and then frees its capacity. It awaits `pause` between its steps. */
   serve<Result>(request: FastifyRequest, work: (pause: Body["pause"]) => Promise<Result>): Promise<Result> {
-    const upload = this.#uploadOf.get(request);
+    const [upload, transfer] = [this.#uploadOf.get(request), this.transferOf(request)];
+    const bytes = request.body instanceof Uint8Array ? request.body.length : 0;
+    transfer.endWait();
+    transfer.memory.receive(bytes);
     if (upload === undefined) return work(() => Promise.resolve());
-    this.#services.intake.uploads.onRead(
-      upload,
-      request.body instanceof Uint8Array ? request.body.length : 0,
-    );
+    this.#services.intake.uploads.onRead(upload, bytes);
     const pause = () => this.pause(request);
     return pause()
       .then(() => work(pause))
-      .finally(() => this.#services.intake.uploads.end(upload));
+      .finally(() => {
+        this.#services.intake.uploads.end(upload);
+        // An idle connection keeps its last request.
+        request.body = undefined;
+      });
   }
 
   /** Resolves when the next processing step for a large body or response may start. */

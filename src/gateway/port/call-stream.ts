@@ -1,9 +1,10 @@
 // Requests from the gateway process to its node. The stream between them is reliable, and the node retries transient
-// failures (`node/runtime/requests/gateway-port.ts`), so this side sends each request once and waits for the response. The
-// node's queue schedules the requests and distinguishes the gateway's clients. Deadlines are enforced here, because a
-// frozen node could not enforce them.
+// failures (`node/runtime/requests/gateway-port.ts`), so this side sends each request once and waits for the response, unless
+// that has no room in memory. The node's queue schedules the requests and distinguishes the gateway's clients.
+// Deadlines are enforced here, because a frozen node could not enforce them.
 
 import { LIGHT, OVERLOAD_MS } from "../../core/admission/fair-queue.ts";
+import { type Account, LONGEST_BYTES_MAX } from "../../core/admission/gateway-memory.ts";
 import { assert } from "../../core/base/assert.ts";
 import { BOUNDS, type Bounds } from "../../core/base/bounds.ts";
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
@@ -30,6 +31,7 @@ import {
   decodeNodeMessage,
   encodeCallHead,
   HELLO,
+  type Need,
   NO_PAGES,
   type Page,
   type PageQueries,
@@ -49,6 +51,22 @@ const FULL = failure(
   "not_applied",
   "the node cannot keep up with incoming requests; try again later",
 );
+const NO_MEMORY = failure(
+  "overloaded",
+  "not_applied",
+  "this node's memory for responses is in use; try again later, or reduce concurrency",
+);
+const TOO_LONG = failure(
+  "too_large",
+  "not_applied",
+  `the response would take more than ${LONGEST_BYTES_MAX / 2 ** 20} MiB of memory; request fewer keys, or stream them`,
+);
+/** A write may return this much without a reservation. */
+const UNRESERVED_BYTES_MAX = 64 * 1024;
+/** What the objects of a key, a change or a lease add to each copy of an answer. */
+const ITEM_BYTES = 64;
+/** A repeated answer has other numbers in its head. */
+const SLACK_BYTES = 256;
 const NODE_ENDED = failure("unavailable", "not_applied", "this node has stopped; try another");
 /** Clocks drift, so any new sample of cluster time replaces one older than this. */
 const TIME_AGE_MS_MAX = 60_000;
@@ -57,6 +75,7 @@ const OWN_HEAD = encodeCallHead({
   sender: "",
   connection: BEGUN,
   forEtcd: false,
+  resultBytesMax: 0,
   pages: NO_PAGES,
 });
 
@@ -78,6 +97,12 @@ interface StreamCall extends CallRecord {
   /** Whether it has been sent to the node. */
   isSent: boolean;
   isCancelled: boolean;
+  /** The memory that is reserved for its answer. */
+  reservedBytes: number;
+  /** Set while it waits for that memory. */
+  stopWaiting: (() => void) | undefined;
+  /** Set once one of its pages had no room. The caller identifies pages by their order, so it gets no later one. */
+  lacksPage: boolean;
 }
 
 /** The gateway's end of the stream, which the etcd listener and the library share. */
@@ -136,6 +161,9 @@ export class CallStream {
       group: ROOT_GROUP,
       isSent: false,
       isCancelled: false,
+      reservedBytes: 0,
+      stopWaiting: undefined,
+      lacksPage: false,
       isDoubtful: false,
       lastFailure: undefined,
     };
@@ -157,10 +185,13 @@ export class CallStream {
   #send(call: StreamCall, isDue = false): void {
     assert(call.id > 0 && !call.isSent, "the node has one request of an open call at most");
     const { options } = call;
-    const { requester, pages } = options;
+    const { requester, pages, memory } = options;
     const nowMs = this.clock.nowMs();
     const timeoutMs = Math.max(1, Math.ceil(options.giveUpMs - nowMs));
-    const request = options.request(call.id, timeoutMs);
+    const asked = options.request(call.id, timeoutMs);
+    // A stream holds its last page until the next one, so it must not wait for changes while that page is large.
+    const request =
+      asked.kind === "watch" && memory?.isStream && memory.isLarge ? { ...asked, waitMs: 0 } : asked;
     const bytes = request.kind === "mutate" ? request.command.length : 0;
     if (!isDue && this.#longWrites.keepsBack(call, bytes)) {
       call.lastFailure = FULL;
@@ -174,6 +205,8 @@ export class CallStream {
       sender: requester?.sender ?? "",
       connection: requester === undefined ? BEGUN : this.#connectionOf(requester, nowMs),
       forEtcd: pages !== undefined,
+      // The etcd API gets values as pages, which it can discard.
+      resultBytesMax: memory && pages === undefined ? call.reservedBytes + UNRESERVED_BYTES_MAX : 0,
       pages: pages ?? NO_PAGES,
     });
     this.#write(head, encodeRequest(request));
@@ -227,7 +260,8 @@ export class CallStream {
     // A message may have waited in the stream, so an earlier time seldom proves that the estimate is ahead.
     const isAhead = body?.kind === "failure" && body.failure.code === "deadline_too_far";
     this.time.learn(read.timeMs, nowMs, isAhead || this.time.ageMs(nowMs) > TIME_AGE_MS_MAX);
-    if ("answer" in read) return this.#onAnswer(read.answer);
+    if ("answer" in read) return this.#onAnswer(read.answer, message.length);
+    if ("need" in read) return this.#onNeed(read.need);
     assert(this.clusterId.length === 0, "the node welcomes a gateway once");
     this.clusterId = read.clusterId;
     for (const call of this.#open.values()) if (call.id > 0 && !call.isSent) this.#send(call);
@@ -243,18 +277,75 @@ export class CallStream {
     });
   }
 
-  #onAnswer(answer: Answer): void {
+  #onAnswer(answer: Answer, messageBytes: number): void {
     if (answer.applied > this.token) this.token = answer.applied;
     const call = this.#open.get(answer.id);
     if (call === undefined) return;
     assert(call.isSent, "the node answers only the calls that it has");
     const [{ options }, { body }] = [call, answer];
     if (body.kind === "failure") return this.#onRefusal(call, body.failure, answer);
-    if (body.kind === "page" ? options.pages !== NO_PAGES : body.kind === "changes" && body.isPart)
-      return options.onPart?.(body as Page | Changes);
+    const { memory } = options;
+    const bytes = messageBytes + ITEM_BYTES * itemsIn(body);
+    if (body.kind === "changes" && body.isPart) return options.onPart?.(body);
+    if (body.kind === "page" && options.pages !== NO_PAGES) {
+      call.lacksPage ||= memory?.take(bytes) === false;
+      return call.lacksPage ? undefined : options.onPart?.(body);
+    }
+    if (memory !== undefined && !this.#count(call, memory, bytes)) return;
     if (options.requester !== undefined) options.requester.begunMs ??= this.clock.nowMs();
     this.#end(call);
     options.settle(answer);
+  }
+
+  #onNeed({ id, bytes }: Need): void {
+    const call = this.#open.get(id);
+    if (call?.options.memory === undefined) return;
+    this.#repeatWith(call, call.options.memory, bytes);
+  }
+
+  /** Counts a final answer. Returns false if it must be discarded; the call then waits or has failed. */
+  #count(call: StreamCall, memory: Account, bytes: number): boolean {
+    const { reservedBytes, options } = call;
+    if (options.changes) {
+      // The result of a write cannot be fetched again.
+      if (bytes > reservedBytes + UNRESERVED_BYTES_MAX && memory.isExhausted) {
+        this.#fail(call, { ...NO_MEMORY, outcome: "unknown" });
+        return false;
+      }
+      memory.charge(bytes, reservedBytes);
+    } else if (memory.wouldExceed(bytes - reservedBytes)) {
+      this.#fail(call, TOO_LONG);
+      return false;
+    } else if (!memory.take(bytes, reservedBytes)) {
+      this.#repeatWith(call, memory, bytes + SLACK_BYTES);
+      return false;
+    }
+    call.reservedBytes = 0;
+    return true;
+  }
+
+  /** Sends a request again, which has had no effect, once this much memory is reserved for its answer. */
+  #repeatWith(call: StreamCall, memory: Account, bytes: number): void {
+    call.isSent = false;
+    this.#reopen(call);
+    this.#unreserve(call);
+    const repeat = (): void => {
+      call.stopWaiting = undefined;
+      call.reservedBytes = bytes;
+      if (call.options.requester?.isOver && !call.options.changes)
+        this.abandon(call, "the caller disconnected");
+      else this.#send(call);
+    };
+    call.lastFailure = NO_MEMORY;
+    if (memory.take(bytes)) repeat();
+    else call.stopWaiting = memory.wait(bytes, repeat);
+  }
+
+  #unreserve(call: StreamCall): void {
+    const { reservedBytes } = call;
+    call.stopWaiting?.();
+    call.reservedBytes = 0;
+    if (reservedBytes > 0) call.options.memory?.release(reservedBytes);
   }
 
   /** A rejection is final for this request. Only a new request can succeed, sent to a new owner or with a new id. */
@@ -300,6 +391,7 @@ export class CallStream {
 
   close(): void {
     this.#isClosed = true;
+    for (const call of this.#open.values()) call.stopWaiting?.();
     this.#sweeping?.timer.cancel();
     for (const call of this.#open.values()) this.abandon(call, NODE_ENDED.message);
   }
@@ -312,6 +404,7 @@ export class CallStream {
 
   #fail(call: StreamCall, final: Failure): void {
     this.#end(call);
+    this.#unreserve(call);
     call.options.fail(final);
   }
 
@@ -347,4 +440,11 @@ export class CallStream {
     this.#longWrites.prune((call) => call.id === 0);
     this.#sweepBy(this.#longWrites.isEmpty ? Math.max(dueMs, nowMs + SWEEP_MS) : nowMs + SWEEP_MS);
   }
+}
+
+function itemsIn(body: Answer["body"]): number {
+  if (body.kind === "range") return body.items.length;
+  if (body.kind === "events" || body.kind === "history") return body.events.length;
+  if (body.kind === "changes") return body.changes.length;
+  return body.kind === "leases" ? body.leases.reduce((sum, { keys }) => sum + 1 + keys.length, 0) : 0;
 }

@@ -23,6 +23,7 @@ export function libraryOn(stream: CallStream, address: Address, seams: Seams): C
     timeoutMs: options.timeoutMs,
     giveUpMs: options.giveUpMs,
     requester: options.requester,
+    memory: options.memory,
     request(id, timeoutMs) {
       const { target, reader } = options;
       const group = groupOfTarget(target, directory.shards.map);

@@ -1,6 +1,7 @@
 // The etcd listener's interface to its node: execute an operation, read, and follow changes. Requests use the wire format,
 // and keys and changes are returned in etcd's encoding, so nothing is converted twice.
 
+import type { Account } from "../../core/admission/gateway-memory.ts";
 import { assert } from "../../core/base/assert.ts";
 import type { Bounds } from "../../core/base/bounds.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
@@ -34,6 +35,8 @@ export interface PortOptions extends RequestOptions {
   readonly rights: Rights | undefined;
   /** The caller's IP address, for the audit trail. */
   readonly source?: string;
+  /** Counts the answers against the caller's request. */
+  readonly memory?: Account | undefined;
 }
 
 /** Keys and changes come in etcd's encoding. */
@@ -145,7 +148,7 @@ export class NodePort {
     queries: PageQueries,
     { changes, request, repeatInMs, onPart }: Pick<Sending, "changes" | "request" | "repeatInMs" | "onPart">,
   ): Promise<Answered<Answer["body"]>> {
-    const { timeoutMs, requester, signal } = this.#options;
+    const { timeoutMs, requester, memory, signal } = this.#options;
     const pages: Page[] = [];
     return new Promise((resolve, reject) => {
       const abort = (): void => this.#stream.abandon(open, "aborted by the caller");
@@ -153,6 +156,7 @@ export class NodePort {
         timeoutMs,
         giveUpMs: this.#stream.clock.nowMs() + timeoutMs,
         requester,
+        memory,
         pages: queries,
         changes,
         request,

@@ -36,9 +36,10 @@ export function connectionShares(
 /** The alarm for a port that refuses connections. */
 export function surplusText(port: "door" | "http", shares: ConnectionShares): string {
   const what = port === "door" ? "the etcd listener" : "the HTTP interface";
+  const displaces = port === "door" ? " (unauthenticated connections are closed first)" : "";
   const limit =
     shares[port] < CONNECTIONS_MAX[port]
       ? ", the maximum for its file descriptor limit; raise ulimit -n, or LimitNOFILE= in the unit, or"
       : ", which is its limit;";
-  return `${what} refuses new connections: it has ${shares[port]}${limit} find the client that is opening them`;
+  return `${what} refuses new connections: it has ${shares[port]}${limit} find the client that is opening them${displaces}`;
 }

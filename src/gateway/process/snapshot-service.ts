@@ -91,7 +91,7 @@ async function convert(
 }
 
 async function askNode(servedBy: string, call: EtcdCall, timers: Timers): Promise<PulledSnapshot> {
-  const port = call.port.with({ signal: call.signal, timeoutMs: TIMEOUT_MS });
+  const port = call.port.with({ signal: call.signal, timeoutMs: TIMEOUT_MS, memory: undefined });
   // A linearizable read brings the node up to date. As in etcd, a member without quorum saves its local state.
   await port
     .with(call.options)

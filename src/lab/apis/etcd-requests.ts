@@ -1,3 +1,4 @@
+import { Account } from "../../core/admission/gateway-memory.ts";
 import { present } from "../../core/base/assert.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
 import { pause } from "../../core/calls/pause.ts";
@@ -66,7 +67,11 @@ function transmitted(name: MessageName, message: object): object {
   return decode(name, encode(name, message));
 }
 
-function callOf({ port }: GatewayProcess, { host, random }: ApiCaller, signal: AbortSignal): EtcdCall {
+function callOf(
+  { port, memory: shared }: GatewayProcess,
+  { host, random }: ApiCaller,
+  signal: AbortSignal,
+): EtcdCall {
   const source = host.name;
   const requester = {
     sender: source,
@@ -75,7 +80,9 @@ function callOf({ port }: GatewayProcess, { host, random }: ApiCaller, signal: A
       return signal.aborted;
     },
   };
-  const options = { timeoutMs: REQUEST_MS, requester, rights: undefined, source };
+  const memory = new Account(shared, { sender: source, copies: 1 });
+  signal.addEventListener("abort", () => memory.close());
+  const options = { timeoutMs: REQUEST_MS, requester, rights: undefined, source, memory };
   return {
     rights: undefined,
     source,
@@ -85,7 +92,7 @@ function callOf({ port }: GatewayProcess, { host, random }: ApiCaller, signal: A
     rangeDeleteOptions: { ...options, timeoutMs: RANGE_DELETE_MS },
     serializable: random.isLucky(0.5) ? port.sequential : STALE,
     header: (revision) => ({ clusterId: 1n, memberId: 1n, raftTerm: 1, revision }),
-    hold: () => undefined,
+    memory,
   };
 }
 

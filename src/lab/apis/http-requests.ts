@@ -1,3 +1,4 @@
+import { Account } from "../../core/admission/gateway-memory.ts";
 import { present } from "../../core/base/assert.ts";
 import { type ErrorCode, KvdError, type Outcome } from "../../core/base/errors.ts";
 import { ANONYMOUS } from "../../gateway/http-api/access/access.ts";
@@ -79,8 +80,11 @@ export function handlerOf(
       header: () => undefined,
       raw: { once: (_: "close", listener: () => void) => closed.addEventListener("abort", listener) },
     };
+    const memory = new Account(gateway.memory, { sender: ip, copies: 1 });
+    closed.addEventListener("abort", () => memory.close());
     const scope = {
       ...gateway,
+      memory,
       reply,
       principal: ANONYMOUS,
       stopping: new AbortController().signal,

@@ -1,4 +1,5 @@
 import type { Client } from "../../client/client.ts";
+import { GatewayMemory } from "../../core/admission/gateway-memory.ts";
 import type { Bounds } from "../../core/base/bounds.ts";
 import { concatBytes, EMPTY_BYTES } from "../../core/base/bytes.ts";
 import type { Address, Crypto, MessageStream } from "../../core/base/seams.ts";
@@ -36,6 +37,7 @@ export interface GatewayProcess extends EtcdApi {
   readonly crypto: Crypto;
   readonly bounds: Bounds;
   readonly services: Services;
+  readonly memory: GatewayMemory;
   /** Resets each open connection when the process ends. */
   readonly resets: Set<() => void>;
 }
@@ -92,6 +94,7 @@ export class SimulatedGateway implements ClientProgram {
         crypto,
         bounds,
         services,
+        memory: new GatewayMemory(),
         resets: new Set(),
       };
     });

@@ -3,12 +3,14 @@ import {
   choiceOf,
   DEPTH_MAX,
   decode,
+  type Encoded,
   emptyMessage,
   encode,
   type Fields,
   isOmitted,
   type MessageField,
   type MessageName,
+  type Parts,
   setField,
 } from "./codec.ts";
 import { type EtcdError, etcdError, invalid } from "./errors.ts";
@@ -53,6 +55,34 @@ export function toJson(name: MessageName, message: Fields): Fields {
     } else if (!isOmitted(field, value)) json[field.wireName] = jsonValue(field, value);
   }
   return json;
+}
+
+/** The text of `toJson` in parts, none much longer than a key with its value. It decodes one `encoded` page at a time. */
+export function* jsonParts(name: MessageName, message: Fields): Generator<string, void> {
+  const { encoded = [], ...plain } = message as Fields & Encoded;
+  const hasLists = FIELDS[name].some(({ isRepeated }) => isRepeated);
+  if (!hasLists && name !== "ResponseOp") return yield JSON.stringify(toJson(name, message));
+  let separator = "";
+  yield "{";
+  for (const field of FIELDS[name]) {
+    const value = plain[field.name];
+    if (!field.isRepeated && isOmitted(field, value)) continue;
+    let count = 0;
+    for (const item of field.isRepeated ? itemsOf(name, field, value, encoded) : [value]) {
+      yield count++ > 0 ? "," : `${separator}"${field.wireName}":${field.isRepeated ? "[" : ""}`;
+      separator = ",";
+      if (field.kind === "message") yield* jsonParts(field.type, item as Fields);
+      else yield JSON.stringify(jsonValue(field, item));
+    }
+    if (field.isRepeated && count > 0) yield "]";
+  }
+  yield "}";
+}
+
+/** In a message with a list, the `encoded` fields continue that list. */
+function* itemsOf(name: MessageName, field: MessageField, items: unknown, encoded: Parts): Iterable<unknown> {
+  yield* (items ?? []) as unknown[];
+  for (const page of encoded) yield* (decode(name, page) as unknown as Fields)[field.name] as unknown[];
 }
 
 function jsonValue(field: MessageField, value: unknown): unknown {

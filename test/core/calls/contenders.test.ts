@@ -4,6 +4,7 @@
 import t, { type Test } from "tap";
 import { bytesOf } from "../../../src/client/arguments/key-bytes.ts";
 import { text } from "../../../src/client/text.ts";
+import { GatewayMemory } from "../../../src/core/admission/gateway-memory.ts";
 import { BOUNDS } from "../../../src/core/base/bounds.ts";
 import { pause } from "../../../src/core/calls/pause.ts";
 import { electionService } from "../../../src/gateway/etcd/services/election-service.ts";
@@ -40,6 +41,7 @@ async function setUp(t: Test, seed: number) {
       crypto: new SystemCrypto(),
       bounds: BOUNDS,
       services: {},
+      memory: new GatewayMemory(),
       resets: new Set<() => void>(),
     };
   });

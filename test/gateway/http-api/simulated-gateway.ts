@@ -30,6 +30,7 @@ export interface Simulated {
   readonly world: World;
   readonly nodes: readonly FakeNode[];
   readonly gateway: HttpServer;
+  readonly intake: Intake;
   /** The gateway's client. */
   readonly client: Client;
   /** The gateway's internal errors. Any of them fails the test. */
@@ -43,6 +44,7 @@ export function simulatedGateway(t: Test, authenticate: Authenticate = acceptAno
   const address = second?.address ?? { host: "127.0.0.1", port: 1 };
   const client = world.client({ endpoints: [address] });
   const faults: unknown[] = [];
+  const intake = new Intake(world);
   const gateway = new HttpServer(
     {
       version: "0.0.0",
@@ -59,7 +61,7 @@ export function simulatedGateway(t: Test, authenticate: Authenticate = acceptAno
       random: world,
       crypto: world.crypto,
       authenticate,
-      intake: new Intake(world),
+      intake,
       readAsset: async (path) => Buffer.from(path),
       processMetrics: async () => [],
       onRefused() {},
@@ -89,5 +91,5 @@ export function simulatedGateway(t: Test, authenticate: Authenticate = acceptAno
     if (violation !== undefined) t.fail(`violates the OpenAPI document: ${violation}`);
     return { status: statusCode, headers: told, text, bytes: rawPayload, json };
   };
-  return { ask, world, nodes: world.nodes, gateway, client, faults };
+  return { ask, world, nodes: world.nodes, gateway, intake, client, faults };
 }

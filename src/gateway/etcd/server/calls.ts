@@ -1,4 +1,3 @@
-import { assert } from "../../../core/base/assert.ts";
 import type { MetricEntry } from "../../../core/base/metrics.ts";
 import { equalRights } from "../../../core/kv/access/rights.ts";
 import type { Fields } from "../../../system/etcd-protocol/codec.ts";
@@ -12,13 +11,12 @@ import { CallCounts } from "../metrics/call-counts.ts";
 import type { EtcdCall, Services } from "../services/service.ts";
 import { isSerializable } from "../services/txn.ts";
 import { HealthChecks } from "./alarms.ts";
-import type { Callers } from "./callers.ts";
+import type { Callers, Peer } from "./callers.ts";
 import type { HttpExchange } from "./exchange.ts";
 import type { FirstRevision } from "./first-revision.ts";
 import {
   CALLS_MAX,
-  HELD_BYTES_MAX,
-  limitFor,
+  callsMaxFor,
   MESSAGE_BYTES_MAX,
   NEARLY_FULL_SHARE,
   OPEN_MESSAGE_BYTES_MAX,
@@ -45,7 +43,7 @@ const REFUSAL_SHOWN_MS = 60_000;
 
 type Handler = (requests: unknown, call: EtcdCall) => Promise<Fields> | AsyncIterable<Fields>;
 
-export interface CallsOptions extends Omit<CallContext, "counts" | "heldBytes"> {
+export interface CallsOptions extends Omit<CallContext, "counts"> {
   readonly services: Services;
   readonly callers: Callers;
   readonly firstRevision: FirstRevision;
@@ -57,6 +55,8 @@ export interface CallsOptions extends Omit<CallContext, "counts" | "heldBytes"> 
 export class Calls {
   readonly counts = new CallCounts();
   readonly sentAway: SentAway;
+  /** The connections that have made a request with a valid credential, or without one where none is needed. */
+  readonly authenticated = new WeakSet<Peer>();
   readonly #options: CallsOptions;
   readonly #context: CallContext;
   readonly #open = new Set<OpenCall>();
@@ -70,7 +70,7 @@ export class Calls {
   constructor(options: CallsOptions) {
     this.sentAway = new SentAway(options.clock);
     this.#options = options;
-    this.#context = { ...options, counts: this.counts, heldBytes: 0 };
+    this.#context = { ...options, counts: this.counts };
   }
 
   get count(): number {
@@ -82,7 +82,7 @@ export class Calls {
     return [
       ...(isRefusing ? [["etcd_member_list_refused", 1] as const] : []),
       ["etcd_open_calls", this.#open.size],
-      ["etcd_held_bytes", this.#context.heldBytes],
+      ["etcd_held_bytes", this.#options.intake.memory.heldBytes],
       ...this.counts.statusMetrics,
     ];
   }
@@ -94,7 +94,6 @@ export class Calls {
       this.#open.delete(call);
       this.#strangers.delete(call);
       call.onClose();
-      assert(this.#open.size > 0 || this.#context.heldBytes === 0, "only open calls hold memory");
     });
     void this.#run(call);
   }
@@ -103,8 +102,7 @@ export class Calls {
   sweep(): void {
     const { callers, clock, node } = this.#options;
     const [nowMs, isLeaderless] = [clock.nowMs(), node.isLeaderless];
-    const isNearlyFull =
-      Math.max(this.#open.size / CALLS_MAX, this.#context.heldBytes / HELD_BYTES_MAX) > NEARLY_FULL_SHARE;
+    const isNearlyFull = this.#open.size / CALLS_MAX > NEARLY_FULL_SHARE;
     if (node.isSilent) this.#endStreams();
     if (!node.isLeftBehind) this.sentAway.clear();
     for (const call of this.#open) {
@@ -157,6 +155,7 @@ export class Calls {
       const known = isOpen ? (callers.unchecked(peer) ?? callers.stranger) : callers.known(peer, token);
       if (known === callers.stranger) this.#addStranger(call);
       call.caller = known ?? (await callers.authenticate(peer, token, true));
+      if (call.caller !== callers.stranger) this.authenticated.add(peer);
       if (!firstRevision.isSpent) await firstRevision.spend();
       if (call.isOver) return;
       const reader = exchange.reader(isOpen ? OPEN_MESSAGE_BYTES_MAX : MESSAGE_BYTES_MAX);
@@ -213,7 +212,7 @@ export class Calls {
     const handler = services[method.service]?.[method.name];
     if (handler === undefined) throw unimplemented(method.path);
     if (this.#isStopping || this.#options.node.isSilent) throw etcdError("stopped");
-    if (this.#open.size > limitFor(method, CALLS_MAX)) throw etcdError("tooManyRequests");
+    if (this.#open.size > callsMaxFor(method)) throw etcdError("tooManyRequests");
     if (needsLeader && this.#options.node.isLeaderless) throw etcdError("noLeader");
     return handler;
   }
@@ -245,12 +244,18 @@ export class Calls {
   async #stream(call: OpenCall, responses: AsyncIterable<Fields>): Promise<void> {
     // Creating the signal also binds the stream to its principal's permissions.
     const { signal } = call;
-    for await (const response of responses) {
+    const iterator = responses[Symbol.asyncIterator]();
+    // A `for await` would keep the last response in memory for as long as the stream is idle.
+    const send = async ({ done, value }: IteratorResult<Fields>): Promise<void> => {
+      if (done) return call.end(undefined);
       if (this.#options.callers.isFromBeforeAuth(call.caller)) throw etcdError("timeout");
-      await call.send(response);
-      if (signal.aborted) return;
+      await call.send(value);
+    };
+    try {
+      while (!signal.aborted) await iterator.next().then(send);
+    } finally {
+      await iterator.return?.();
     }
-    call.end(undefined);
   }
 
   #explained(error: unknown, { deadlineMs = Number.POSITIVE_INFINITY, exchange }: OpenCall): EtcdError {

@@ -29,6 +29,8 @@ export interface HttpExchange {
   readonly input: Readable;
   /** Whether the client reads the response only after it has sent its entire request. */
   readonly sendsAllFirst: boolean;
+  /** Whether the response is pipelined behind another one. `output` emits `socket` at its turn. */
+  readonly isBehind: boolean;
   /** Emits `close` when the exchange ends for any reason. */
   readonly output: Writable;
   reader(messageBytesMax: number): RequestReader;
@@ -37,6 +39,8 @@ export interface HttpExchange {
   /** The default request for an empty body; undefined if a body is required. */
   readonly emptyRequest: unknown;
   encode(response: Fields): Parts;
+  /** Like `encode`, for a long unary response: in pieces of about `PIECE_BYTES`. */
+  pieces(response: Fields): Iterator<Uint8Array, void>;
   /** Sends a stream response. If it returns false, wait until `output` emits `drain`. */
   write(parts: Parts): boolean;
   /** Completes the call with a unary response, an error, or end of stream. */

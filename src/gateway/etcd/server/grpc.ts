@@ -4,6 +4,7 @@ import {
   type OutgoingHttpHeaders,
   type ServerHttp2Stream,
 } from "node:http2";
+import { PIECE_BYTES } from "../../../core/admission/gateway-memory.ts";
 import {
   decode,
   encodeParts,
@@ -62,6 +63,7 @@ class GrpcExchange implements HttpExchange {
   readonly input: ServerHttp2Stream;
   readonly output: ServerHttp2Stream;
   readonly isJson = false;
+  readonly isBehind = false;
   readonly sendsAllFirst = false;
   readonly emptyRequest = undefined;
   readonly #encoding: string | undefined;
@@ -93,6 +95,11 @@ class GrpcExchange implements HttpExchange {
 
   encode(response: Fields): Parts {
     return encodeParts(this.method.response, response);
+  }
+
+  *pieces(response: Fields): Generator<Uint8Array, void> {
+    for (const part of this.encode(response))
+      for (let at = 0; at < part.length; at += PIECE_BYTES) yield part.subarray(at, at + PIECE_BYTES);
   }
 
   write(parts: Parts): boolean {

@@ -2,6 +2,7 @@ import { type IncomingMessage, type OutgoingHttpHeaders, STATUS_CODES } from "no
 import type { Http2ServerRequest } from "node:http2";
 import type { Socket } from "node:net";
 import type { Writable } from "node:stream";
+import { PIECE_BYTES } from "../../../core/admission/gateway-memory.ts";
 import {
   emptyMessage,
   type Fields,
@@ -15,9 +16,10 @@ import {
   type GrpcCode,
   invalid,
 } from "../../../system/etcd-protocol/errors.ts";
-import { fromJson, parseExactly, toJson } from "../../../system/etcd-protocol/json-codec.ts";
+import { fromJson, jsonParts, parseExactly, toJson } from "../../../system/etcd-protocol/json-codec.ts";
 import { METHODS } from "../../../system/etcd-protocol/messages.generated.ts";
 import type { Method } from "../../../system/etcd-protocol/schema.ts";
+import { closeWithConnection } from "../../http-api/http/pipelining.ts";
 import { EXPOSITION_TYPE } from "../../http-api/monitoring/exposition.ts";
 import type { Peer } from "./callers.ts";
 import type { Calls } from "./calls.ts";
@@ -125,13 +127,6 @@ function refuse(
   answer(response, status, { error: message, code: GRPC_CODES.indexOf(code), message });
 }
 
-/** Node emits no `close` for a response that is still queued behind another one when their connection ends. */
-function closeWithConnection(response: HttpResponse, socket: Socket): void {
-  const close = (): boolean => response.emit("close");
-  socket.setMaxListeners(0).once("close", close);
-  response.once("socket", () => socket.off("close", close));
-}
-
 class JsonExchange implements HttpExchange {
   readonly method: Method<MessageName>;
   readonly peer: Peer;
@@ -141,6 +136,7 @@ class JsonExchange implements HttpExchange {
   readonly input: HttpRequest;
   readonly output: HttpResponse;
   readonly isJson = true;
+  readonly isBehind: boolean;
   readonly sendsAllFirst = true;
   readonly emptyRequest: Fields;
 
@@ -154,7 +150,8 @@ class JsonExchange implements HttpExchange {
     this.input = request;
     this.output = response;
     this.emptyRequest = emptyMessage(method.request);
-    if (response.socket === null) closeWithConnection(response, request.socket);
+    this.isBehind = response.socket === null;
+    if (this.isBehind) closeWithConnection(response, request.socket);
   }
 
   reader(messageBytesMax: number): RequestReader {
@@ -170,6 +167,18 @@ class JsonExchange implements HttpExchange {
   encode(response: Fields): Parts {
     const json = JSON.stringify(toJson(this.method.response, response));
     return [Buffer.from(this.method.streams === "none" ? json : `{"result":${json}}\n`)];
+  }
+
+  *pieces(response: Fields): Generator<Uint8Array, void> {
+    let text = "";
+    for (const part of jsonParts(this.method.response, response)) {
+      text += part;
+      if (text.length < PIECE_BYTES) continue;
+      const bytes = Buffer.from(text);
+      text = "";
+      for (let at = 0; at < bytes.length; at += PIECE_BYTES) yield bytes.subarray(at, at + PIECE_BYTES);
+    }
+    if (text !== "") yield Buffer.from(text);
   }
 
   /** Some clients assume one response per chunk. */

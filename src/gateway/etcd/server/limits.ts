@@ -12,24 +12,26 @@ export const PARTS_MAX = 20_000;
 export const CALLS_MAX = 16_384;
 /** The limit on unauthenticated requests. A new one evicts the oldest, so anonymous clients cannot lock others out. */
 export const STRANGER_CALLS_MAX = 1024;
-/** Memory limit for incoming requests and for pending or unread responses. */
-export const HELD_BYTES_MAX = 512 * 2 ** 20;
 /** Lease keep-alives and health checks, which are still admitted when other requests have exhausted a limit. */
 const METHODS_WITH_RESERVE = new Set(["LeaseKeepAlive", "Status", "Alarm", "Check"]);
 const RESERVE_FACTOR = 5 / 4;
 
-/** The effective `CALLS_MAX` or `HELD_BYTES_MAX` for this method. */
-export function limitFor(method: { readonly name: string }, limit: number): number {
-  return METHODS_WITH_RESERVE.has(method.name) ? RESERVE_FACTOR * limit : limit;
+export function hasReserve(method: { readonly name: string }): boolean {
+  return METHODS_WITH_RESERVE.has(method.name);
+}
+
+/** The effective `CALLS_MAX` for this method. */
+export function callsMaxFor(method: { readonly name: string }): number {
+  return hasReserve(method) ? RESERVE_FACTOR * CALLS_MAX : CALLS_MAX;
 }
 
 /** The timeout for a new connection's handshake, and for an HTTP request's headers. */
 export const OPENING_MS = 10_000;
 /** Timeout for a client to finish sending a request or reading a response. */
 export const STALL_MS = 60_000;
-/** The timeout for rejected requests, and for all requests while the listener is nearly full. */
+/** The timeout for rejected requests, and for all requests while the listener is nearly full or their memory is wanted. */
 export const SHORT_STALL_MS = 2_000;
-/** The listener is nearly full while its calls use more than this share of `CALLS_MAX` or of `HELD_BYTES_MAX`. */
+/** The listener is nearly full while its calls use more than this share of `CALLS_MAX`. */
 export const NEARLY_FULL_SHARE = 0.75;
 /** Timeout for store requests, matching etcd's. */
 export const REQUEST_MS = 7_000;

@@ -29,7 +29,7 @@ import type { Peer } from "./callers.ts";
 import { serveGrpc } from "./grpc.ts";
 import { openHttp2 } from "./http2-opening.ts";
 import { type JsonOptions, serveJson } from "./json-gateway.ts";
-import { CALLS_MAX, HELD_BYTES_MAX, OPENING_MS } from "./limits.ts";
+import { CALLS_MAX, OPENING_MS } from "./limits.ts";
 import type { Serves } from "./served-hosts.ts";
 
 /** HTTP/2 begins with `PRI`, and no method of HTTP/1.1 that the listener serves begins with these two bytes. */
@@ -41,7 +41,7 @@ const CONNECTION_WINDOW_BYTES = 2 ** 20;
 
 const HTTP2_OPTIONS: ServerOptions & { streamResetBurst: number; streamResetRate: number } = {
   // The listener's own limits come first, because they refuse with an error that etcd's clients know.
-  maxSessionMemory: (2 * HELD_BYTES_MAX) / 1e6,
+  maxSessionMemory: 1024,
   settings: { maxConcurrentStreams: 2 * CALLS_MAX, maxHeaderListSize: 16 * 1024 },
   // Go clients reset every stream that they cancel. Node 20 lacks these options: after 1,000 rapid resets it tells the
   // client to open another connection, while in-flight requests continue.
@@ -51,7 +51,7 @@ const HTTP2_OPTIONS: ServerOptions & { streamResetBurst: number; streamResetRate
 
 export interface ConnectionLimit {
   readonly connectionsMax: number;
-  /** Gets called for each connection beyond that, which is closed at once. */
+  /** Gets called for each connection beyond that. It displaces an unauthenticated one, or is closed at once. */
   readonly onSurplus: () => void;
 }
 
@@ -71,6 +71,8 @@ export class Listener {
   readonly #tls: TlsServer | undefined;
   readonly #http: HttpServer;
   readonly #sockets = new Set<Socket>();
+  /** The connections that may not have authenticated yet, by `endsOf`, oldest first. */
+  readonly #strangers = new Map<string, { readonly socket: Socket; peer?: Peer }>();
   readonly #sessions = new Map<ServerHttp2Session, Peer>();
   readonly #identities: TlsIdentities | undefined;
   #dropped = 0;
@@ -80,11 +82,6 @@ export class Listener {
     this.#options = options;
     this.#timers = timers;
     this.#intake = options.intake;
-    this.#port.maxConnections = options.connectionsMax;
-    this.#port.on("drop", () => {
-      this.#dropped++;
-      options.onSurplus();
-    });
     this.#http = this.#openHttp();
     this.#tls = tls && this.#openTls(tls);
     this.#identities = tls && this.#tls && new TlsIdentities(this.#tls, tls, clock, options.onRefused);
@@ -135,12 +132,16 @@ export class Listener {
 
   #accept(socket: Socket): void {
     if (!this.#isAccepting) return void socket.resetAndDestroy();
+    if (this.#sockets.size >= this.#options.connectionsMax && !this.#makeRoom()) return void socket.destroy();
+    const ends = endsOf(socket);
     this.#sockets.add(socket);
+    this.#strangers.set(ends, { socket });
     const opening = this.#timers.after(OPENING_MS, () => socket.destroy());
     socket.on("error", () => socket.destroy());
     socket.once("close", () => {
       opening.cancel();
       this.#sockets.delete(socket);
+      if (this.#strangers.get(ends)?.socket === socket) this.#strangers.delete(ends);
     });
     const onReadable = (): void => {
       const start: Buffer | null = socket.read(HTTP2_START.length);
@@ -152,6 +153,19 @@ export class Listener {
       this.#route(socket, start);
     };
     socket.on("readable", onReadable);
+  }
+
+  /** Closes the oldest connection that has made no authenticated request, so that such connections cannot lock clients out. */
+  #makeRoom(): boolean {
+    this.#dropped++;
+    this.#options.onSurplus();
+    for (const [ends, { socket, peer }] of this.#strangers) {
+      this.#strangers.delete(ends);
+      if (peer !== undefined && this.#options.calls.authenticated.has(peer)) continue;
+      socket.destroy();
+      return this.#sockets.delete(socket);
+    }
+    return false;
   }
 
   #route(socket: Socket, start: Buffer): void {
@@ -244,10 +258,19 @@ export class Listener {
     const { remoteAddress = "" } = socket;
     const subject = this.#identities?.subjectOf(socket);
     const peer = { encrypted: socket instanceof TLSSocket, remoteAddress, subject };
-    if (!this.#options.needsCertificate || typeof subject === "object") return peer;
+    if (!this.#options.needsCertificate || typeof subject === "object") {
+      const stranger = this.#strangers.get(endsOf(socket));
+      if (stranger !== undefined) stranger.peer = peer;
+      return peer;
+    }
     if (subject === undefined)
       this.#options.onRefused(remoteAddress, "it has no client certificate, which etcd.client_cert requires");
     const why = `kvd: the etcd API requires a valid client certificate, even with a password (${subject ?? "none was presented"})`;
     return { ...peer, refusal: new EtcdError("PermissionDenied", why) };
   }
+}
+
+/** Identifies a connection by its TCP socket or by the TLS socket on top of that. */
+function endsOf({ localAddress, remoteAddress, remotePort }: Socket): string {
+  return `${localAddress} ${remoteAddress} ${remotePort}`;
 }

@@ -1,4 +1,5 @@
 import { once, setMaxListeners } from "node:events";
+import { Account, PIECE_BYTES, PIECE_MS } from "../../../core/admission/gateway-memory.ts";
 import type { Intake, WorkKind } from "../../../core/admission/intake.ts";
 import type { Upload } from "../../../core/admission/uploads.ts";
 import { assert } from "../../../core/base/assert.ts";
@@ -16,8 +17,7 @@ import type { EtcdCaller } from "./callers.ts";
 import type { HttpExchange, RequestReader } from "./exchange.ts";
 import {
   BYTES_PER_CALL,
-  HELD_BYTES_MAX,
-  limitFor,
+  hasReserve,
   RANGE_DELETE_MS,
   REQUEST_MS,
   SHORT_STALL_MS,
@@ -33,8 +33,6 @@ export interface CallContext {
   readonly node: LocalNode;
   readonly counts: CallCounts;
   readonly intake: Intake;
-  /** The sum over all calls. */
-  heldBytes: number;
 }
 
 /** A caller's clock starts before the listener's. A cancellation this close to the deadline counts as a timeout. */
@@ -47,18 +45,19 @@ export class OpenCall implements EtcdCall, Requester {
   isHealthCheck = false;
   readonly exchange: HttpExchange;
   readonly deadlineMs: number | undefined;
+  readonly memory: Account;
   caller: EtcdCaller;
   readonly #context: CallContext;
   readonly #counts: MethodCounts;
   readonly #startMs: number;
   #controller: AbortController | undefined;
   #isOver = false;
-  /** This call's share of the context's `heldBytes`. */
   #requestBytes = 0;
-  #responseBytes = 0;
   /** When the call started waiting for the rest of a request, and for the client to read. */
   #receivingMs: number | undefined;
   #sendingMs: number | undefined;
+  /** The size of what it has to read. */
+  #unreadBytes = 0;
   #hasResponded = false;
   #responseKind: WorkKind = "response";
   #upload: Upload | undefined;
@@ -72,6 +71,22 @@ export class OpenCall implements EtcdCall, Requester {
     this.#startMs = context.clock.nowMs();
     const { timeoutMs } = exchange;
     this.deadlineMs = timeoutMs === undefined ? undefined : this.#startMs + timeoutMs;
+    this.memory = new Account(context.intake.memory, this);
+    const { output } = exchange;
+    if (exchange.isBehind) {
+      this.memory.stayBehind();
+      output.once("socket", () => this.memory.comeForward());
+    }
+  }
+
+  /** gRPC sends the pages of a range as they are, and copies other answers into their message. JSON adds base64 text. */
+  get copies(): number {
+    if (this.exchange.isJson) return this.isStream ? 4 : 3;
+    return this.hasOwnLimit ? 1 : 2;
+  }
+
+  get hasOwnLimit(): boolean {
+    return this.exchange.method.name === "Range";
   }
 
   get rights(): EtcdCall["rights"] {
@@ -138,7 +153,13 @@ export class OpenCall implements EtcdCall, Requester {
     const leftMs =
       this.deadlineMs === undefined ? limitMs : Math.ceil(this.deadlineMs - this.#context.clock.nowMs());
     const timeoutMs = Math.max(1, Math.min(limitMs, leftMs));
-    return { timeoutMs, requester: this, rights: this.caller.rights, source: this.source };
+    return {
+      timeoutMs,
+      requester: this,
+      rights: this.caller.rights,
+      source: this.source,
+      memory: this.memory,
+    };
   }
 
   /** A sequential read waits for the listener's last write, which a node without a leader may never learn of. */
@@ -148,12 +169,6 @@ export class OpenCall implements EtcdCall, Requester {
 
   header(revision: number): ResponseHeader {
     return this.#context.node.header(revision);
-  }
-
-  hold(bytes: number): void {
-    if (this.#isOver) throw new EtcdError("Canceled", "context canceled");
-    this.#demandCapacity(bytes);
-    this.#holdResponse(this.#responseBytes + bytes);
   }
 
   /** Reads the unary request. Never settles if the caller disconnects first. */
@@ -214,40 +229,69 @@ export class OpenCall implements EtcdCall, Requester {
     if (parts === undefined || this.#isOver) return;
     this.#hasResponded = true;
     if (!this.exchange.write(parts)) {
-      this.#holdResponse(lengthOf(parts));
-      this.#sendingMs = this.#context.clock.nowMs();
+      this.#awaitReader(lengthOf(parts));
       await once(this.exchange.output, "drain", { signal: this.signal }).catch(() => undefined);
       if (this.#isOver) return;
       this.#sendingMs = undefined;
     }
-    this.#holdResponse(0);
+    // The fragments of a batch share its memory.
+    if (response["fragment"] !== true) this.memory.release();
   }
 
-  /** Completes the call if still open. The response may exceed the memory limit, since its write has been applied. */
+  /** Completes the call if still open. */
   end(last: Fields | EtcdError | undefined): void {
     if (this.#isOver) return;
-    const encoded = last === undefined || last instanceof EtcdError ? last : this.#encode(last);
+    const isResponse = last !== undefined && !(last instanceof EtcdError);
+    if (isResponse && this.memory.heldBytes > PIECE_BYTES)
+      return this.#endInPieces(this.exchange.pieces(last));
+    const encoded = isResponse ? this.#encode(last) : last;
     this.#stop(last instanceof EtcdError ? last.code : "OK");
-    if (Array.isArray(encoded)) this.#holdResponse(lengthOf(encoded));
+    if (Array.isArray(encoded)) this.memory.holdAtLeast(lengthOf(encoded));
+    else if (this.#sendingMs === undefined) this.memory.release();
     this.#hasResponded ||= !(last instanceof EtcdError);
     this.#sendingMs ??= this.#context.clock.nowMs();
     this.exchange.end(encoded);
   }
 
+  /** Encodes each piece of a long response once the client has read the previous one. */
+  #endInPieces(pieces: Iterator<Uint8Array, void>): void {
+    this.#stop("OK");
+    this.#hasResponded = true;
+    const { exchange } = this;
+    const write = (): void => {
+      for (let piece = pieces.next(); !piece.done; piece = pieces.next()) {
+        this.#counts.sentBytes += piece.value.length;
+        this.#awaitReader(piece.value.length);
+        if (!exchange.write([piece.value])) return void exchange.output.once("drain", write);
+      }
+      exchange.end(undefined);
+    };
+    write();
+  }
+
+  #awaitReader(bytes: number): void {
+    this.memory.holdAtLeast(bytes);
+    this.#unreadBytes = bytes;
+    this.#sendingMs = this.#context.clock.nowMs();
+  }
+
   /** Ends the call if any of its timeouts has expired. */
   expire(nowMs: number, isNearlyFull: boolean): void {
-    const stallMs = isNearlyFull ? SHORT_STALL_MS : STALL_MS;
-    if (nowMs - (this.#sendingMs ?? nowMs) > (this.#hasResponded ? stallMs : SHORT_STALL_MS))
+    const isHurried = isNearlyFull || this.memory.isWanted;
+    const stallMs = isHurried ? SHORT_STALL_MS : STALL_MS;
+    const readingMs = Math.min(STALL_MS, Math.max(stallMs, (PIECE_MS * this.#unreadBytes) / PIECE_BYTES));
+    if (nowMs - (this.#sendingMs ?? nowMs) > (this.#hasResponded ? readingMs : SHORT_STALL_MS))
       this.exchange.destroy();
     else if (nowMs >= (this.deadlineMs ?? Number.POSITIVE_INFINITY)) this.end(deadlineExceeded());
-    else if (nowMs - (this.#receivingMs ?? nowMs) > stallMs) this.end(incomplete());
+    else if (nowMs - (this.#receivingMs ?? nowMs) > stallMs)
+      this.end(isHurried ? etcdError("overloaded") : incomplete());
   }
 
   /** Called when the exchange closes. */
   onClose(): void {
     if (!this.#isOver)
       this.#stop(this.options.timeoutMs < DEADLINE_LEAD_MS ? "DeadlineExceeded" : "Canceled");
-    this.#holdResponse(0);
+    this.memory.close();
   }
 
   #stop(code: GrpcCode): void {
@@ -321,24 +365,12 @@ export class OpenCall implements EtcdCall, Requester {
   }
 
   #receive(bytes: number): void {
-    this.#demandCapacity(bytes);
     this.#holdRequest(this.#requestBytes + bytes);
   }
 
-  #demandCapacity(bytes: number): void {
-    if (this.#context.heldBytes + bytes > limitFor(this.exchange.method, HELD_BYTES_MAX))
-      throw etcdError("tooManyRequests");
-  }
-
   #holdRequest(bytes: number): void {
-    this.#context.heldBytes += bytes - this.#requestBytes;
+    if (!this.memory.receive(bytes, hasReserve(this.exchange.method))) throw etcdError("tooManyRequests");
     this.#requestBytes = bytes;
-  }
-
-  #holdResponse(bytes: number): void {
-    this.#context.heldBytes += bytes - this.#responseBytes;
-    this.#responseBytes = bytes;
-    assert(this.#context.heldBytes >= bytes, "the etcd listener counts the memory of each call once");
   }
 }
 

@@ -19,6 +19,7 @@ export async function hashKeys(wanted: number, call: EtcdCall): Promise<HashKVRe
   for await (const { kvs } of view.pages({ limit: ALL, keysOnly: false })) {
     call.signal.throwIfAborted();
     hash.update(kvs);
+    call.memory.release();
   }
   return {
     header: call.header(revisions.revision),

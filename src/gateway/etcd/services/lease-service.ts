@@ -28,8 +28,6 @@ const TTL_SECONDS_MIN = 2;
 const TTL_SECONDS_MAX = 9e9;
 /** A client renews all its leases on one stream, and each renewal is a write. Up to this many are pipelined. */
 const REQUESTS_AT_ONCE = 64;
-/** Estimated memory per listed lease. */
-const LISTED_BYTES = 64;
 
 export function leaseService(): Service<"Lease"> {
   // As in etcd, each listener assigns increasing ids, so leases are listed in the order they were granted.
@@ -137,7 +135,6 @@ async function list(call: EtcdCall): Promise<LeaseLeasesResponse> {
     return part;
   });
   const visible = all.filter((lease) => owner === undefined || lease.owner === owner);
-  call.hold(visible.length * LISTED_BYTES);
   const check = async ({ id, keyCount }: LeaseItem): Promise<void> => {
     if (keyCount > 0) await findWithKeys(BigInt(id), call);
   };

@@ -13,7 +13,7 @@ import { EtcdError } from "../../../system/etcd-protocol/errors.ts";
 import type { KeyValue } from "../../../system/etcd-protocol/messages.generated.ts";
 import { randomLeaseId } from "../../../system/etcd-protocol/random-lease-id.ts";
 import type { EtcdApi, EtcdCall } from "./service.ts";
-import { View } from "./view.ts";
+import { View, type ViewCall } from "./view.ts";
 
 /** The TTL of the lease that etcd grants when a contender does not specify one. */
 const DEFAULT_TTL_MS = 60_000;
@@ -21,6 +21,7 @@ const PAGE = { kind: "range", limit: RANGE_PAGE_KEYS_MAX, bytesMax: RANGE_PAGE_B
 
 /** The queue of a lock or election, for one call. */
 export function queueOf(name: Uint8Array, api: EtcdApi, call: EtcdCall): LockQueue {
+  call.memory.isStream = true;
   return new LockQueue(queueKeys(name, true), storeOf(api, call));
 }
 
@@ -60,7 +61,7 @@ function recordOf({ lease, value, createRevision, modRevision, version }: KeyVal
   return { value, createRevision, modRevision, version, ...leaseIdsOf(lease) };
 }
 
-function storeOf(api: EtcdApi, call: EtcdCall): QueueStore {
+function storeOf(api: EtcdApi, call: ViewCall): QueueStore {
   const { port, timers } = api;
   const { rights, timeoutMs } = call.options;
   return {
@@ -69,7 +70,7 @@ function storeOf(api: EtcdApi, call: EtcdCall): QueueStore {
       call.port
         .with({ timeoutMs: Math.max(timeoutMs, DEFAULT_TIMEOUT_MS) })
         .execute({ kind: "txn", ...choice }),
-    detached: () => storeOf(api, { ...call, port: port.with({ rights }) }),
+    detached: () => storeOf(api, { port: port.with({ rights }), options: call.options, memory: call.memory }),
     async read(read) {
       const first = await call.port.read({ ...PAGE, ...read });
       const items: RangeItem[] = [];
@@ -82,7 +83,7 @@ function storeOf(api: EtcdApi, call: EtcdCall): QueueStore {
     async *changes({ start, end }, first, signal) {
       for (let [from, skip] = [first, 0]; !signal.aborted; ) {
         const page = await port
-          .with({ rights, signal })
+          .with({ rights, signal, memory: call.memory })
           .follow({ start, end, previous: false, waits: true, from, skip });
         for (const [index, { key, revision, isPut, event }] of page.changes.entries()) {
           const kv = isPut ? decode("Event", event).kv : undefined;

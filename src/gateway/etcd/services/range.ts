@@ -19,7 +19,6 @@ export async function range(request: RangeRequest, call: EtcdCall, lists: ListCo
   if (isOneKey(request) && request.revision <= 0 && !keysOnly && !countOnly && !isFiltered(request)) {
     const consistency = serializable ? call.serializable : undefined;
     const { kvs, count, revision } = await call.port.read({ kind: "get", key, consistency });
-    call.hold(kvs.length);
     return { header: call.header(revision), encoded: [kvs], count };
   }
   const { view, readAt, revision } = await open(request, call, lists);

@@ -12,7 +12,7 @@ import type { EtcdCall } from "./service.ts";
 import { ALL, type Reading, type View } from "./view.ts";
 
 const MIB = 2 ** 20;
-/** The size limit for one range response: half of the memory shared by all responses. */
+/** The size limit for one range response. A gRPC message begins with its length, so all of it must be in memory. */
 const RANGE_BYTES_MAX = 256 * MIB;
 /** The size limit for sorted or filtered ranges. Larger sorts would block the listener for too long. */
 const SORTED_BYTES_MAX = 64 * MIB;
@@ -44,11 +44,11 @@ export function readingOf(request: RangeRequest): Reading {
 export async function select(
   request: RangeRequest,
   view: Keys,
-  call: Pick<EtcdCall, "hold">,
+  call: Pick<EtcdCall, "memory">,
 ): Promise<Selection> {
   if (request.countOnly) return { count: await view.count() };
   if (!isInKeyOrder(request)) return bestKeys(request, view, call);
-  const encoded = await heldPages(view, readingOf(request), call);
+  const encoded = await allPages(view, readingOf(request));
   return { encoded, ...(await countOf(request, view)) };
 }
 
@@ -73,25 +73,24 @@ export function isFiltered(request: RangeRequest): boolean {
   return minModRevision !== 0 || maxModRevision !== 0 || minCreateRevision !== 0 || maxCreateRevision !== 0;
 }
 
-/** The `kvs` of each page, which count against the listener's memory. */
-export async function heldPages(
-  view: Keys,
-  reading: Reading,
-  call: Pick<EtcdCall, "hold">,
-): Promise<Uint8Array[]> {
+/** The `kvs` of each page. */
+export async function allPages(view: Keys, reading: Reading): Promise<Uint8Array[]> {
   const pages: Uint8Array[] = [];
   let bytes = 0;
   for await (const { kvs } of view.pages(reading)) {
     bytes += kvs.length;
     if (bytes > RANGE_BYTES_MAX) throw tooLarge("a range", RANGE_BYTES_MAX);
-    call.hold(kvs.length);
     pages.push(kvs);
   }
   return pages;
 }
 
 /** Keeps only the top keys after each page, so memory use depends on the limit rather than the range size. */
-async function bestKeys(request: RangeRequest, view: Keys, call: Pick<EtcdCall, "hold">): Promise<Selection> {
+async function bestKeys(
+  request: RangeRequest,
+  view: Keys,
+  call: Pick<EtcdCall, "memory">,
+): Promise<Selection> {
   // One key beyond the limit shows whether there are more.
   const wanted = limitOf(request) + 1;
   const order = orderOf(request);
@@ -106,7 +105,7 @@ async function bestKeys(request: RangeRequest, view: Keys, call: Pick<EtcdCall, 
     bytes += bytesOf(page);
     if (kvs.length > wanted) bytes -= bytesOf(sorted(kvs, order).splice(wanted));
     if (bytes > SORTED_BYTES_MAX) throw tooLarge("a sorted or filtered range", SORTED_BYTES_MAX);
-    call.hold(Math.max(0, bytes - heldBytes));
+    call.memory.charge(Math.max(0, bytes - heldBytes));
     heldBytes = Math.max(heldBytes, bytes);
     isCut = order === undefined && kvs.length === wanted;
     if (isCut) break;

@@ -1,3 +1,4 @@
+import type { Account } from "../../../core/admission/gateway-memory.ts";
 import type { Clock, Timers } from "../../../core/base/seams.ts";
 import type { Rights } from "../../../core/kv/access/rights.ts";
 import type { Consistency } from "../../../core/wire/request-messages.ts";
@@ -35,11 +36,8 @@ export interface EtcdCall {
   /** The consistency level for reads that etcd serves from local state. No leader is required. */
   readonly serializable: Consistency;
   header(revision: number): ResponseHeader;
-  /**
-   * Charges response bytes to the shared memory budget until the response is sent or the call ends. Throws
-   * `tooManyRequests` if the budget is exhausted, so it must be called before any write.
-   */
-  hold(bytes: number): void;
+  /** Counts the answers that `port` receives, until the next response is sent. A method releases what it drops earlier. */
+  readonly memory: Account;
 }
 
 /**

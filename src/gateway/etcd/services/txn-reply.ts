@@ -14,7 +14,7 @@ import type {
 } from "../../../system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../system/etcd-protocol/schema.ts";
 import { writeOf } from "./request-checks.ts";
-import { heldPages, select } from "./selection.ts";
+import { allPages, select } from "./selection.ts";
 import type { EtcdCall } from "./service.ts";
 import { ALL, type Part, View } from "./view.ts";
 
@@ -91,7 +91,7 @@ export class TxnReply {
     assert(write !== undefined, "an empty operation was refused");
     const replaced = answer.kind === "put" ? answer.version - 1 : deletedBy(answer);
     const view = write.prevKv && replaced > 0 ? this.#view(operation, index) : undefined;
-    const pages = view ? await heldPages(view, { limit: ALL, keysOnly: false }, this.#call) : [];
+    const pages = view ? await allPages(view, { limit: ALL, keysOnly: false }) : [];
     // A put's `prev_kv` uses the same protobuf tag as a page's keys.
     const response = { header, encoded: requestPut ? pages : pages.map(asPrevKvs) };
     if (requestPut !== undefined) return { responsePut: response };

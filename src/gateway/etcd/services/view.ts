@@ -12,6 +12,8 @@ import type { EtcdCall } from "./service.ts";
 
 export const ALL = Number.POSITIVE_INFINITY;
 
+export type ViewCall = Pick<EtcdCall, "port" | "options" | "memory">;
+
 /** A key range as of `revision`. */
 export interface Part extends KeyInterval {
   readonly revision: number;
@@ -29,13 +31,13 @@ export class View {
   /** The keys returned by `pages` so far, and the last one. */
   seen = 0;
   lastKey: Uint8Array | undefined;
-  readonly #call: EtcdCall;
+  readonly #call: ViewCall;
   readonly #parts: readonly Part[];
   readonly #first: Page | undefined;
   readonly #counting: Counting | undefined;
 
   /** The parts are sorted and do not overlap. `first` is the first page of a single part, with its count. */
-  constructor(call: EtcdCall, parts: readonly Part[], first?: Page, counting?: Counting) {
+  constructor(call: ViewCall, parts: readonly Part[], first?: Page, counting?: Counting) {
     assert(!first || (parts.length === 1 && parts[0]?.revision === first.readAt), "a view has one revision");
     this.#call = call;
     this.#parts = parts;
@@ -48,7 +50,7 @@ export class View {
    * revision used. Throws if it is not readable by etcd clients.
    */
   static async open(
-    call: EtcdCall,
+    call: ViewCall,
     { start, end, revision: wanted, ...reading }: Part & Reading,
     consistency?: Consistency,
     lists?: ListCounts,
@@ -84,9 +86,12 @@ export class View {
     }
   }
 
-  /** Iterates over all keys, page by page. */
+  /** Iterates over all keys, page by page. A caller that keeps them must count them. */
   async *records(keysOnly: boolean): AsyncGenerator<readonly KeyValue[]> {
-    for await (const page of this.pages({ limit: ALL, keysOnly })) yield recordsOf(page);
+    for await (const page of this.pages({ limit: ALL, keysOnly })) {
+      yield recordsOf(page);
+      this.#call.memory.release(page.kvs.length);
+    }
   }
 
   async count(): Promise<number> {

@@ -71,7 +71,7 @@ export function resetInsteadOf(
   error: unknown,
   problem: Problem,
   headers: IncomingHttpHeaders,
-): Answer | undefined {
+): { readonly headers: Answer["headers"]; readonly text: string } | undefined {
   const id = lastEventId(headers);
   if (id === undefined || preferredType(headers.accept, JSON_MEDIA_TYPE, EVENTS_TYPE) !== EVENTS_TYPE)
     return undefined;
@@ -81,11 +81,9 @@ export function resetInsteadOf(
   )
     return undefined;
   // By the standard, the first event of a connection clears the client's ID unless it has one.
-  const bytes = Buffer.from(resetText(problem, id));
   return {
-    status: 200,
-    headers: NO_STORE,
-    body: { kind: "bytes", type: `${EVENTS_TYPE}; charset=utf-8`, bytes },
+    headers: { ...NO_STORE, "Content-Type": `${EVENTS_TYPE}; charset=utf-8` },
+    text: resetText(problem, id),
   };
 }
 

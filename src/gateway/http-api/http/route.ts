@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { Client } from "../../../client/client.ts";
 import type { FencedOptions, ReadLevel, ReadOptions, RequestOptions } from "../../../client/options.ts";
+import type { Account } from "../../../core/admission/gateway-memory.ts";
 import type { Bounds } from "../../../core/base/bounds.ts";
 import type { Clock, Timers } from "../../../core/base/seams.ts";
 import type { KeyAccess } from "../../../core/kv/access/key-access.ts";
@@ -93,6 +94,8 @@ export interface Context {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly bounds: Bounds;
+  /** Counts the answers that `client` receives. A handler that keeps only the last one sets `isStream`. */
+  readonly memory: Account;
   readonly timing: RequestOptions;
   /** Common write options: the timeout, the request ID from Idempotency-Key, and the fence from Kvd-Fence. */
   readonly change: FencedOptions;

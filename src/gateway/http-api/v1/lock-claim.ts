@@ -33,10 +33,11 @@ export async function claim(context: Context, wanted: Wanted): Promise<Claim> {
 }
 
 function claimFor(
-  { client, change, ended }: Context,
+  { client, change, ended, memory }: Context,
   { name, value, waitMs }: Wanted,
   leaseId: number,
 ): Promise<Claim | undefined> {
+  memory.isStream = true;
   return client.claimLock(name, leaseId, { ...requestOptionsOf(change), value, waitMs, signal: ended() });
 }
 

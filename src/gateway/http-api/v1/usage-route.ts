@@ -65,7 +65,8 @@ function plan({ query }: Input): Plan {
   };
   return {
     touches: [{ access: "read", start: prefix, end: prefixEnd(prefix) }],
-    act: async ({ client, read, ended }) => {
+    act: async ({ client, read, ended, memory }) => {
+      memory.isStream = true;
       const reply = await client.usage({ ...read("linearizable"), ...options, signal: ended() });
       return json(entryJson(reply), reply);
     },

@@ -22,6 +22,8 @@ const WAIT_MS_MAX = 60_000;
 const LINGER_MS = 20;
 /** How long after its start a poll waits for the first page of each group, so that a busy group cannot starve a distant one. */
 const GROUPS_MS = 1_000;
+/** A poll ends with the revision at which its changes take this much memory. That is about 4 MiB of keys and values. */
+const POLL_BYTES = 16 * 2 ** 20;
 const NO_STORE = { "Cache-Control": "no-store" };
 
 /** `GET /v1/watch`. */
@@ -146,7 +148,7 @@ export function endOnOutage(error: KvdError): never {
 /** Responds with whole revisions. The wait limits only how long the poll stays idle, so every poll makes progress. */
 async function polled(
   { watch, withPrevious }: Wanted,
-  { timers, bounds }: Context,
+  { timers, bounds, memory }: Context,
   waitMs: number,
 ): Promise<Answer> {
   const changes: ChangeEvent[] = [];
@@ -160,7 +162,7 @@ async function polled(
       if (Watch.isMidRevision(watch)) continue;
       position = Watch.cursorOf(watch);
       whole = changes.length;
-      if (bounds.pollChanges.isReachedBy(whole)) break;
+      if (bounds.pollChanges.isReachedBy(whole) || (whole > 0 && memory.heldBytes > POLL_BYTES)) break;
       // Existing changes arrive immediately, so one response can include them all.
       if (whole > 0 && !lingers) deadline.reset(LINGER_MS);
       lingers = whole > 0;

@@ -2,6 +2,7 @@ import { costOf, isUrgent, proxiedCostOf, storedCostOf } from "../../../core/adm
 import { FIRST } from "../../../core/admission/share.ts";
 import { failure } from "../../../core/base/errors.ts";
 import { type GroupId, NOBODY, type NodeId, ROOT_GROUP } from "../../../core/base/ids.ts";
+import { TXN_BYTES_MAX } from "../../../core/base/limits.ts";
 import { encodeShape } from "../../../core/base/shape.ts";
 import { idOfSender, type Rights } from "../../../core/kv/access/rights.ts";
 import type { Command } from "../../../core/kv/command.ts";
@@ -12,7 +13,7 @@ import type { LinkId } from "../../../core/transport/service.ts";
 import { decodeReply, decodeRequest } from "../../../core/wire/client-codec.ts";
 import { LOAD_REPORT } from "../../../core/wire/clients/report-codec.ts";
 import { decodeCommand } from "../../../core/wire/commands/command-codec.ts";
-import { BEGUN, type CallHead, decodeCall } from "../../../core/wire/port-codec.ts";
+import { BEGUN, type CallHead, decodeCall, encodeNeed } from "../../../core/wire/port-codec.ts";
 import type { ReplyBody } from "../../../core/wire/reply-messages.ts";
 import type { Request } from "../../../core/wire/request-messages.ts";
 import { Authorizer, restricted, type Write } from "../access/authorizer.ts";
@@ -117,6 +118,9 @@ export class Router {
   onCall(message: Uint8Array): void {
     const { head, request, payload } = decodeCall(message);
     if (typeof request === "string") return this.#context.counters.add("request_malformed");
+    const bytes = head.resultBytesMax > 0 && request.kind === "mutate" ? this.#resultBytesOf(request) : 0;
+    if (bytes > head.resultBytesMax)
+      return this.gateway.send(...encodeNeed({ id: request.id, bytes }, this.gateway.home.time.offeredMs));
     const call = new GatewayCall(this.gateway, head, request, payload.length);
     this.#attempt(this.arrivalAt(call.link), request, call.bytes, call);
   }
@@ -160,6 +164,12 @@ export class Router {
 
   #storedCost({ group = ROOT_GROUP }: Request, command: Command | undefined): number {
     return command ? storedCostOf(command, (key) => this.#groups.get(group)?.state.sizeOf(key) ?? 0) : 0;
+  }
+
+  /** An estimate from the keys that the write names. A returned value costs half its size. */
+  #resultBytesOf(request: Write["request"]): number {
+    const command = decodeCommand(request.command);
+    return typeof command === "string" ? 0 : Math.min(TXN_BYTES_MAX, 2 * this.#storedCost(request, command));
   }
 
   /** Issues an internal request with full access. */

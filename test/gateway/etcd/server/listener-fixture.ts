@@ -29,6 +29,7 @@ export async function openEtcdApi(
   t: Test,
   {
     hasKeys = false,
+    connectionsMax = 999,
     hasLeader = true,
     tls = undefined as TlsPair | undefined,
     hosts = undefined as string[] | undefined,
@@ -39,6 +40,7 @@ export async function openEtcdApi(
     hasLeader,
     ageMs: Number.NEGATIVE_INFINITY as number | undefined,
     sent: 0,
+    surplus: 0,
     isLeftBehind: false,
     principals: undefined as NodeView["principals"],
     calls: [] as EtcdCall[],
@@ -123,9 +125,9 @@ export async function openEtcdApi(
     tls,
     { clock, timers },
     {
-      connectionsMax: 999,
+      connectionsMax,
       onRefused: (host, reason) => world.refused.push(`${host} ${reason}`),
-      onSurplus: () => t.fail("there is room for each connection"),
+      onSurplus: () => world.surplus++,
       calls,
       intake,
       version: "3.5.30",
@@ -152,7 +154,7 @@ export async function openEtcdApi(
   const metric = (name: string) =>
     new Map<string, number>([...calls.statusMetrics, ...listener.statusMetrics]).get(`etcd_${name}`);
   return {
-    ...{ services, port, world, node, calls, listener, etcd, session, address, url, metric, pending },
+    ...{ services, port, world, node, calls, intake, listener, etcd, session, address, url, metric, pending },
     /** Sends bytes as they are, and leaves the stream open unless `isWhole`. Resolves to `CODE MESSAGE`. */
     raw: (bytes: Uint8Array, headers: OutgoingHttpHeaders = {}, isWhole = false): Promise<string> => {
       const stream = session.request({

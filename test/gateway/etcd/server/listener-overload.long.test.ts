@@ -1,19 +1,26 @@
-import { EventEmitter } from "node:events";
-import { constants } from "node:http2";
+import { EventEmitter, once } from "node:events";
+import { type ClientHttp2Session, connect, constants } from "node:http2";
 import { setImmediate } from "node:timers/promises";
 import t from "tap";
+import {
+  Account,
+  REQUEST_BYTES_MAX,
+  RESPONSE_BYTES_MAX,
+} from "../../../../src/core/admission/gateway-memory.ts";
 import { CAPACITY_BYTES } from "../../../../src/core/admission/uploads.ts";
 import { DEFAULT_TIMEOUT_MS } from "../../../../src/core/base/limits.ts";
 import type { HttpExchange } from "../../../../src/gateway/etcd/server/exchange.ts";
 import {
   CALLS_MAX,
-  HELD_BYTES_MAX,
   SHORT_STALL_MS,
   STALL_MS,
   STRANGER_CALLS_MAX,
 } from "../../../../src/gateway/etcd/server/limits.ts";
 import type { OpenCall } from "../../../../src/gateway/etcd/server/open-call.ts";
+import type { EtcdCall } from "../../../../src/gateway/etcd/services/service.ts";
+import { encode } from "../../../../src/system/etcd-protocol/codec.ts";
 import type { EtcdError } from "../../../../src/system/etcd-protocol/errors.ts";
+import { toJson } from "../../../../src/system/etcd-protocol/json-codec.ts";
 import { METHODS } from "../../../../src/system/etcd-protocol/messages.generated.ts";
 import { until } from "../../../framework/until.ts";
 import { answerOf, openEtcdApi, PUT } from "./listener-fixture.ts";
@@ -75,8 +82,10 @@ t.test("at the memory limit or the call limit, calls are refused, but lease rene
   };
   const tooMany = { code: "ResourceExhausted", message: "etcdserver: too many requests" };
   const holder = etcd.stream("Watch.Watch");
-  (await until("the stream", async () => world.calls[0])).hold(HELD_BYTES_MAX);
-  await t.rejects(etcd.call("KV.Put", {}), tooMany);
+  await until("the stream", async () => world.calls[0]);
+  world.calls[0]?.memory.receive(REQUEST_BYTES_MAX);
+  await t.rejects(etcd.call("KV.Put", { value: new Uint8Array(10_000) }), tooMany);
+  await t.resolves(etcd.call("KV.Put", {}));
   t.match(await renew(), { TTL: 5 });
   holder.cancel();
   await isIdle();
@@ -135,8 +144,8 @@ t.test("large JSON requests wait in the same queue, with or without a Content-Le
   await isIdle();
 });
 
-t.test("near its memory limit, the listener soon drops stalled calls, and keeps the others", async (t) => {
-  const { etcd, world, calls, metric } = await openEtcdApi(t);
+t.test("when memory is wanted, the listener soon drops stalled calls, and keeps the others", async (t) => {
+  const { etcd, world, calls, intake, metric } = await openEtcdApi(t);
   etcd.stream("Watch.Watch");
   const idle = await until("the idle stream", async () => world.calls[0]);
   etcd.stream("Watch.Watch").send({ createRequest: { key: Buffer.from("flood") } });
@@ -145,7 +154,8 @@ t.test("near its memory limit, the listener soon drops stalled calls, and keeps 
   calls.sweep();
   await etcd.call("KV.Put", {});
   t.equal(world.calls[1]?.signal.aborted, false, "it waits long while it has capacity");
-  idle.hold(0.8 * HELD_BYTES_MAX);
+  idle.memory.charge(RESPONSE_BYTES_MAX);
+  new Account(intake.memory, { sender: "", copies: 1 }).wait(2 ** 20, () => undefined);
   await until("the stalled stream is dropped", async () => {
     world.nowMs += SHORT_STALL_MS / 2;
     calls.sweep();
@@ -153,6 +163,37 @@ t.test("near its memory limit, the listener soon drops stalled calls, and keeps 
   });
   t.ok(world.nowMs < STALL_MS);
   t.equal(idle.signal.aborted, false);
+});
+
+t.test("a long response is sent in pieces, as gRPC and as JSON, and the same as in one", async (t) => {
+  const { etcd, services, post, isIdle } = await openEtcdApi(t);
+  const kvs = [1, 2, 3].map((version) => ({
+    key: Buffer.from("é"),
+    value: Buffer.alloc(500_000, version),
+    version,
+  }));
+  const list = {
+    header: { revision: 7 },
+    encoded: kvs.map((kv) => encode("RangeResponse", { kvs: [kv] })),
+    count: 3,
+  };
+  const response = {
+    succeeded: true,
+    responses: [{ responseRange: list }, { responsePut: { header: {} } }, { responseTxn: {} }],
+  };
+  const Txn = async (_: unknown, { memory }: EtcdCall) => {
+    memory.charge(1_500_000);
+    return response;
+  };
+  Object.assign(services.KV ?? {}, { Txn });
+  t.same(
+    (await etcd.call("KV.Txn", {})).responses[0]?.responseRange?.kvs.map(({ value }) => value.at(-1)),
+    [1, 2, 3],
+  );
+  t.ok(
+    (await answerOf(post("/v3/kv/txn", "{}"))) === `200 ${JSON.stringify(toJson("TxnResponse", response))}`,
+  );
+  await isIdle();
 });
 
 t.test("unauthenticated calls displace only each other", async (t) => {
@@ -163,6 +204,27 @@ t.test("unauthenticated calls displace only each other", async (t) => {
     t.equal(calls.count, STRANGER_CALLS_MAX);
   }
   await t.resolves(etcd.call("Auth.Authenticate", {}));
+});
+
+t.test("at the connection limit, a new client displaces the oldest that has not authenticated", async (t) => {
+  const { etcd, session, url, world, metric } = await openEtcdApi(t, { connectionsMax: 3 });
+  session.destroy();
+  await until("no connection is left", async () => metric("connections") === 0);
+  etcd.stream("Watch.Watch");
+  const watch = await until("the stream", async () => world.calls[0]);
+  const idle: ClientHttp2Session[] = [];
+  for (let count = 0; count < 4; count++) {
+    const opened = connect(url).on("error", () => {});
+    t.teardown(() => opened.destroy());
+    idle.push(opened);
+    await once(opened, "remoteSettings");
+  }
+  await until("two are closed", async () => idle.filter(({ destroyed }) => destroyed).length === 2);
+  t.same(
+    idle.map(({ destroyed }) => destroyed),
+    [true, true, false, false],
+  );
+  t.same([watch.signal.aborted, world.surplus], [false, 2]);
 });
 
 /** A call whose request never comes. A real stream would cost a hundred times as much. */

@@ -1,5 +1,6 @@
 import { Readable } from "node:stream";
 import t from "tap";
+import { Account, GatewayMemory } from "../../../../src/core/admission/gateway-memory.ts";
 import { rightsOf } from "../../../../src/core/kv/access/rights.ts";
 import type { Page } from "../../../../src/core/wire/port-codec.ts";
 import { ListCounts } from "../../../../src/gateway/etcd/services/list-counts.ts";
@@ -47,7 +48,7 @@ t.test(
     shortenPages(api, () => api.client.deleteRange({ start: "c" }));
     const { kvs, count, header } = await api.ask("KV.Range", { ...ALL_KEYS, limit: 3 });
     t.same([pairs(kvs), count, header?.revision], [["a=1", "b=1", "c=1"], 5, 6]);
-    t.ok(api.heldBytes > 0, "the reply counts against the etcd listener's memory");
+    t.ok(api.memory?.heldBytes, "the reply counts against the etcd listener's memory");
   },
 );
 
@@ -78,7 +79,7 @@ t.test("only the latest lists are remembered", async (t) => {
 
 t.test("a range beyond its bound is refused, and a sorted one holds only what it returns", async (t) => {
   const value: Uint8Array = new Uint8Array(2 ** 20);
-  let [pages, heldBytes] = [0, 0];
+  let pages = 0;
   const view = {
     seen: 1000,
     count: async () => 1000,
@@ -92,17 +93,13 @@ t.test("a range beyond its bound is refused, and a sorted one holds only what it
         ];
     },
   };
-  const call = {
-    hold(count: number) {
-      heldBytes += count;
-    },
-  };
+  const call = { memory: new Account(new GatewayMemory(), { sender: "", copies: 1 }) };
   const request = (limit: number) => sent("RangeRequest", { sortTarget: "MOD", sortOrder: "DESCEND", limit });
   t.match(await select(request(2), view, call), {
     kvs: [{ modRevision: 1000 }, { modRevision: 999 }],
     more: true,
   });
-  t.equal(Math.round(heldBytes / 2 ** 20), 3);
+  t.equal(Math.round(call.memory.heldBytes / 2 ** 20), 3);
   await t.rejects(select(request(0), view, call), { code: "ResourceExhausted", message: /at most 64 MiB/ });
   t.equal(pages, 64, "the rest is not read");
   await t.rejects(select(sent("RangeRequest", {}), view, call), /a range may return at most 256 MiB/);

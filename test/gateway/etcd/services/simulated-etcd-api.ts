@@ -44,7 +44,8 @@ export class SimulatedEtcdApi {
   readonly client: KeyedCluster["admin"];
   /** Those of the calls. */
   rights: EtcdCall["rights"];
-  heldBytes = 0;
+  /** That of the last call. */
+  memory: EtcdCall["memory"] | undefined;
   /** Sees each read and each poll first. It may refuse it, or return another question. */
   intercept: (question: Question) => Failure | Question | undefined = () => undefined;
   /** Gets each answer to a read before the etcd listener does. */
@@ -97,12 +98,9 @@ export class SimulatedEtcdApi {
   }
 
   call(): EtcdCall {
-    return {
-      ...callOf(this.gateway.port, this.rights),
-      hold: (count) => {
-        this.heldBytes += count;
-      },
-    };
+    const call = callOf(this.gateway.port, this.rights);
+    this.memory = call.memory;
+    return call;
   }
 
   wait<Value>(promise: Promise<Value>): Promise<Value> {

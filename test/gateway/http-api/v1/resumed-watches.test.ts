@@ -2,6 +2,7 @@ import { deepStrictEqual } from "node:assert";
 import t from "tap";
 import { Client } from "../../../../src/client/client.ts";
 import { text } from "../../../../src/client/text.ts";
+import { Account, GatewayMemory } from "../../../../src/core/admission/gateway-memory.ts";
 import { BOUNDS, Bound } from "../../../../src/core/base/bounds.ts";
 import { ANONYMOUS } from "../../../../src/gateway/http-api/access/access.ts";
 import { exchange } from "../../../../src/gateway/http-api/exchange.ts";
@@ -165,6 +166,7 @@ async function* byHttp(
       principal: ANONYMOUS,
       reply: { header() {}, raw: { once() {} } },
       stopping: new AbortController().signal,
+      memory: new Account(new GatewayMemory(), { sender: "", copies: 1 }),
       pause: async () => undefined,
     },
   );

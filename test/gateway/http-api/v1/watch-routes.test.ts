@@ -126,6 +126,7 @@ function pollGroups(t: Test, wait: string, answer: (keys: string, request: Watch
   const source = { map: { ...EMPTY_MAP, past: [move] }, timers: world, ask: poll } as never;
   const keys = { start: bytes("t"), end: bytes("v") };
   const plan = { ...keys, cursor: { marks: [{ ...keys, from: 10 }] }, previous: false, progress: true };
+  client.onBehalfOf = () => client;
   client.watch = ({ onOutage } = {}) =>
     new Watch({ ...plan, onOutage, consistency: LINEARIZABLE, timeoutMs: 5000 }, source, () => undefined);
   return ask(`GET /v1/watch?start=t&end=v&wait=${wait}`);

@@ -99,7 +99,7 @@ t.test("a waiting request never starts after its caller or its link has gone", a
 t.test("the gateway's limit of requests counts only the gateway's", async (t) => {
   const { context, admission } = setUp();
   const port = new GatewayPort(context, { time: { offeredMs: 0 }, ask: () => undefined });
-  const head = { timeoutMs: 9000, sender: "web", connection: 1, forEtcd: false, pages: NO_PAGES };
+  const head = { timeoutMs: 9000, sender: "web", connection: 1, resultBytesMax: 0, forEtcd: false, pages: NO_PAGES };
   /** Returns how many of the reads are accepted. */
   const read = (sender: string, count: number): number => {
     const origins = Array.from({ length: count }, (_, id): Origin => {

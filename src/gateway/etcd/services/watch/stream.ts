@@ -7,7 +7,7 @@ import { type EtcdError, etcdError, toEtcdError } from "../../../../system/etcd-
 import type { Event, WatchResponse } from "../../../../system/etcd-protocol/messages.generated.ts";
 import type { Sparse } from "../../../../system/etcd-protocol/schema.ts";
 import type { EtcdApi, EtcdCall } from "../service.ts";
-import { catchUpBatch, pastBatch, recentBatch } from "./batch.ts";
+import { catchUpBatch, pastBatch, recentBatch, type WatchBatch } from "./batch.ts";
 import { asKvdError, Cursor, changeBytes } from "./cursor.ts";
 import type { Feeds } from "./feeds.ts";
 import type { ProgressTimer } from "./progress-timer.ts";
@@ -201,6 +201,7 @@ export class WatchStream {
       yield* this.#sendBatch(watch, upTo);
     } finally {
       catchUps.delete(cursor);
+      this.#call.memory.release();
     }
   }
 
@@ -212,9 +213,16 @@ export class WatchStream {
       revisionBytesMax: this.#limits.revisionBytesMax,
     };
     const read = this.#feeds.catchUps.has(cursor) ? catchUpBatch : pastBatch;
-    const batch =
-      recentBatch(cursor, this.#feeds.of(cursor), upTo, this.#api.port.bounds) ??
-      (await read(cursor, upTo, source).catch(asKvdError));
+    let recent = this.#takeRecent(cursor, upTo, 0);
+    while (typeof recent === "number") {
+      const bytes = recent;
+      await new Promise<void>((resolve) => this.#call.memory.wait(bytes, resolve));
+      if (this.#call.signal.aborted) return;
+      // The cursor may have failed, or moved to another feed.
+      if (cursor.failure !== undefined || this.#feeds.of(cursor).revision < upTo) return this.#markDue(watch);
+      recent = this.#takeRecent(cursor, upTo, bytes);
+    }
+    const batch = recent ?? (await read(cursor, upTo, source).catch(asKvdError));
     if (this.#call.signal.aborted) return;
     if (batch instanceof KvdError) {
       if (!batch.failure.retryable) return yield this.#cancel(watch, cancellationOf(batch));
@@ -225,6 +233,20 @@ export class WatchStream {
     cursor.next = batch.next;
     if (cursor.next <= cursor.last) this.#due.add(watch);
     yield* this.#events(watch, batch.changes);
+  }
+
+  /**
+   * The next batch, if the feed has it. Each stream encodes its own copy. If that has no room, the result is its size, so
+   * that a waiting stream keeps no changes alive.
+   */
+  #takeRecent(cursor: Cursor, upTo: number, reservedBytes: number): WatchBatch | number | undefined {
+    const { memory } = this.#call;
+    const batch = recentBatch(cursor, this.#feeds.of(cursor), upTo, this.#api.port.bounds);
+    const bytes =
+      batch?.changes.reduce((sum, change) => sum + changeBytes(change, cursor.scope.previous), 0) ?? 0;
+    if (memory.take(bytes, reservedBytes)) return batch;
+    memory.release(reservedBytes);
+    return bytes;
   }
 
   *#events(watch: Watch, all: readonly EtcdChange[]): Generator<Response, void, undefined> {

@@ -1,0 +1,71 @@
+import type { Socket } from "node:net";
+import type { FastifyReply } from "fastify";
+import { Account, type GatewayMemory, PIECE_BYTES, PIECE_MS } from "../../core/admission/gateway-memory.ts";
+import type { Timer, Timers } from "../../core/base/seams.ts";
+import { closeWithConnection } from "./http/pipelining.ts";
+
+/** An answer exists as bytes, as text, as JSON, and as the bytes of that. */
+const COPIES = 4;
+
+/** The memory of one HTTP request. It disconnects a client that is too slow while other requests want that memory. */
+export class Transfer {
+  readonly memory: Account;
+  /** Not the reply: an idle connection keeps its last request, which would then keep the response. */
+  readonly #socket: Socket;
+  readonly #timers: Pick<Timers, "after">;
+  #timer: Timer | undefined;
+
+  constructor(reply: FastifyReply, sender: string, memory: GatewayMemory, timers: Pick<Timers, "after">) {
+    this.memory = new Account(memory, { sender, copies: COPIES });
+    this.#socket = reply.request.socket;
+    this.#timers = timers;
+    const { raw, request } = reply;
+    if (request.socket.destroyed) this.memory.close();
+    else if (raw.socket === null) {
+      this.memory.stayBehind();
+      raw.once("socket", () => this.memory.comeForward());
+      closeWithConnection(raw, request.socket);
+    }
+    raw.once("close", () => {
+      this.endWait();
+      this.memory.close();
+    });
+  }
+
+  /** Call when it is the client's turn to send or read this many bytes. */
+  awaitClient(bytes: number): void {
+    this.endWait();
+    if (this.memory.isCounted) this.#checkAfter(PIECE_MS * Math.max(1, bytes / PIECE_BYTES));
+  }
+
+  endWait(): void {
+    this.#timer?.cancel();
+  }
+
+  /** Cuts the chunks of a response into pieces, each of which the client must read in time. */
+  async *pieces(chunks: AsyncIterable<string | Uint8Array>): AsyncIterable<string | Uint8Array> {
+    for await (const chunk of chunks) {
+      // JSON takes six characters for a control character.
+      this.memory.holdAtLeast(2 * chunk.length);
+      for (const piece of piecesOf(chunk)) {
+        this.awaitClient(0);
+        yield piece;
+      }
+      this.endWait();
+    }
+    this.awaitClient(PIECE_BYTES);
+  }
+
+  #checkAfter(delayMs: number): void {
+    this.#timer = this.#timers.after(delayMs, () => {
+      if (this.memory.isWanted) this.#socket.destroy();
+      else this.#checkAfter(PIECE_MS / 4);
+    });
+  }
+}
+
+function* piecesOf(chunk: string | Uint8Array): Iterable<string | Uint8Array> {
+  if (chunk.length <= PIECE_BYTES) return yield chunk;
+  const bytes = typeof chunk === "string" ? Buffer.from(chunk) : chunk;
+  for (let at = 0; at < bytes.length; at += PIECE_BYTES) yield bytes.subarray(at, at + PIECE_BYTES);
+}

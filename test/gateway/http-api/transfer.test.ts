@@ -1,0 +1,98 @@
+import { once } from "node:events";
+import { get, type IncomingMessage } from "node:http";
+import { connect } from "node:net";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import t, { type Test } from "tap";
+import {
+  Account,
+  PIECE_MS,
+  REQUEST_BYTES_MAX,
+  RESPONSE_BYTES_MAX,
+} from "../../../src/core/admission/gateway-memory.ts";
+import { simulatedGateway } from "./simulated-gateway.ts";
+
+const SENDER = "127.0.0.1";
+
+async function setUp(t: Test) {
+  const simulated = simulatedGateway(t);
+  const { gateway, world, intake } = simulated;
+  const responses: WeakRef<object>[] = [];
+  gateway.app.addHook("preHandler", async (_, { raw }) => void responses.push(new WeakRef(raw)));
+  const address = await gateway.listen({ host: SENDER, port: 0 });
+  t.teardown(() => gateway.app.server.closeAllConnections());
+  const until = async (isDone: () => boolean): Promise<void> => {
+    while (!isDone()) await world.run(1).then(() => new Promise(setImmediate));
+  };
+  const other = new Account(intake.memory, { sender: SENDER, copies: 1 });
+  return { ...simulated, memory: intake.memory, address, responses, until, other };
+}
+
+t.test("a stalled reader is disconnected only when another request waits for its memory", async (t) => {
+  const { client, world, memory, address, until, other } = await setUp(t);
+  // As JSON, these exceed the kernel's buffers.
+  for (const key of ["a", "b"]) await world.resolve(client.put(key, new Uint8Array(1_500_000)));
+  let response: IncomingMessage | undefined;
+  get({ ...address, path: "/v1/kv?max_bytes=4000000", agent: false }, (stalled) => {
+    response = stalled.on("error", () => {});
+  });
+  await until(() => response !== undefined);
+  await world.run(5 * PIECE_MS);
+  t.ok(memory.heldBytes > 12_000_000, "it counts with its copies");
+  other.charge(RESPONSE_BYTES_MAX);
+  const stopWaiting = new Account(memory, { sender: SENDER, copies: 1 }).wait(2 ** 20, () => undefined);
+  await until(() => memory.heldBytes === RESPONSE_BYTES_MAX);
+  stopWaiting();
+  await t.rejects(async () => response?.toArray());
+});
+
+t.test("a body that has no room gets a 503, and a small one is served", async (t) => {
+  const { ask, other } = await setUp(t);
+  other.receive(REQUEST_BYTES_MAX);
+  t.match(await ask("PUT /v1/kv/a", { body: "x".repeat(10_000) }), {
+    status: 503,
+    json: { retryable: true },
+  });
+  t.match(await ask("PUT /v1/kv/a", { body: "x" }), { status: 201 });
+});
+
+t.test("stalled and pipelined uploads free their memory", async (t) => {
+  const { memory, address, until, other } = await setUp(t);
+  const socket = connect(address).on("error", () => {});
+  socket.write(`GET /v1/watch?key=a HTTP/1.1\r\nHost: ${SENDER}\r\n\r\n`);
+  const upload = `PUT /v1/kv/a HTTP/1.1\r\nHost: ${SENDER}\r\nContent-Length: 50000\r\n\r\n`;
+  socket.write(upload);
+  await until(() => memory.heldBytes === 50_000);
+  socket.destroy();
+  await until(() => memory.heldBytes === 0);
+  const stalled = connect(address).on("error", () => {});
+  stalled.resume().write(upload);
+  await until(() => memory.heldBytes === 50_000);
+  other.receive(REQUEST_BYTES_MAX);
+  await Promise.all([once(stalled, "close"), until(() => memory.heldBytes === REQUEST_BYTES_MAX)]);
+  t.pass();
+});
+
+t.test(
+  "a finished request leaves nothing behind, although it has outlived a garbage collection",
+  async (t) => {
+    const { client, world, address, responses, until } = await setUp(t);
+    setFlagsFromString("--expose-gc");
+    const collect = runInNewContext("gc") as () => void;
+    let finished = 0;
+    for (let count = 0; count < 5; count++)
+      get({ ...address, path: "/v1/watch?key=a&from=1", agent: false }, (response) =>
+        response.resume().on("close", () => finished++),
+      );
+    await until(() => responses.length === 5);
+    await world.run(100);
+    collect();
+    await world.resolve(client.put("a", "1"));
+    await until(() => finished === 5);
+    // The simulation keeps canceled timers until they are due.
+    await world.run(60_000);
+    await new Promise(setImmediate);
+    collect();
+    t.ok(responses.filter((response) => response.deref()).length <= 1);
+  },
+);

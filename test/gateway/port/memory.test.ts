@@ -1,0 +1,118 @@
+// The gateway's memory, with a real node in virtual time.
+import { PassThrough } from "node:stream";
+import t from "tap";
+import { Account, GatewayMemory, RESPONSE_BYTES_MAX } from "../../../src/core/admission/gateway-memory.ts";
+import { txn } from "../../../src/gateway/etcd/services/txn.ts";
+import { watchService } from "../../../src/gateway/etcd/services/watch-service.ts";
+import { encode } from "../../../src/system/etcd-protocol/codec.ts";
+import { bytes, SimulatedEtcdApi, sent } from "../etcd/services/simulated-etcd-api.ts";
+
+const VALUE = "x".repeat(100_000);
+
+/** A node with a large and a small value. Another request holds all memory. */
+async function withFullMemory(t: Parameters<typeof SimulatedEtcdApi.with>[0]) {
+  const api = await SimulatedEtcdApi.with(t, `large=${VALUE}`, "small=1");
+  const shared = new GatewayMemory();
+  const open = () => new Account(shared, { sender: "", copies: 4 });
+  const holder = open();
+  holder.charge(RESPONSE_BYTES_MAX / 4);
+  const client = (memory = open()) => api.gateway.client.onBehalfOf({ memory });
+  const call = (memory = open()) => ({ ...api.call(), memory, port: api.gateway.port.with({ memory }) });
+  /** Checks that the promise settles only after the memory is free. */
+  const afterRelease = async <Value>(promise: Promise<Value>): Promise<Value> => {
+    let isSettled = false;
+    void promise.finally(() => {
+      isSettled = true;
+    });
+    await api.cluster.runFor(500);
+    t.same([isSettled, shared.hasWaiters], [false, true], "it waits");
+    holder.close();
+    return api.wait(promise);
+  };
+  return { api, shared, open, client, call, afterRelease };
+}
+
+t.test("a large read waits for memory, while small requests go on", async (t) => {
+  const { api, client, afterRelease } = await withFullMemory(t);
+  const large = client().getText("large");
+  t.equal(await api.wait(client().getText("small")), "1");
+  await api.wait(client().txn({ do: [{ get: "small" }, { put: "other", value: VALUE }] }));
+  t.equal(await afterRelease(large), VALUE);
+});
+
+t.test("a request that gets no memory in time fails as retryable, and has no effect", async (t) => {
+  const { api, shared, client } = await withFullMemory(t);
+  const failure = { code: "overloaded", outcome: "not_applied", retryable: true };
+  t.match(
+    await api.wait(
+      client()
+        .get("large")
+        .catch((error) => error.failure),
+    ),
+    failure,
+  );
+  t.match(
+    await api.wait(
+      client()
+        .delete("large", { previous: true })
+        .catch((error) => error.failure),
+    ),
+    failure,
+  );
+  t.equal(await api.wait(api.client.getText("large")), VALUE);
+  t.same([shared.hasWaiters, shared.heldBytes], [false, RESPONSE_BYTES_MAX]);
+});
+
+t.test("a write that returns a large value waits before it is applied, and is applied once", async (t) => {
+  const { client, open, afterRelease } = await withFullMemory(t);
+  const memory = open();
+  const { previous, version } = await afterRelease(client(memory).put("large", "2", { previous: true }));
+  t.same([previous?.value.length, version], [VALUE.length, 2]);
+  t.equal(Math.round(memory.heldBytes / VALUE.length), 4);
+});
+
+t.test("a watch and a history wait too", async (t) => {
+  const { client, afterRelease } = await withFullMemory(t);
+  const watch = client().watch({ key: "large", from: 2 });
+  t.teardown(() => watch.close());
+  const firsts = Promise.all([watch[Symbol.asyncIterator]().next(), client().history("large").next()]);
+  t.match(await afterRelease(firsts), [{ value: { revision: 2 } }, { value: { revision: 2 } }]);
+});
+
+t.test("an etcd transaction whose first page has no room still gives each step its own keys", async (t) => {
+  const { call, afterRelease } = await withFullMemory(t);
+  const success = ["large", "small"].map((key) => ({ requestPut: { key: bytes(key), prevKv: true } }));
+  const response = await afterRelease(txn(sent("TxnRequest", { success }), call()));
+  const lengths = sent("TxnResponse", response).responses.map((one) => one.responsePut?.prevKv?.value.length);
+  t.same(lengths, [VALUE.length, 1]);
+});
+
+t.test("an etcd watch waits before it copies a large change", async (t) => {
+  const { api, call, afterRelease } = await withFullMemory(t);
+  const [input, ending] = [new PassThrough({ objectMode: true }), new AbortController()];
+  t.teardown(() => ending.abort());
+  input.write(sent("WatchRequest", { createRequest: { key: bytes("large") } }));
+  const stream = watchService(api.gateway).Watch(input, { ...call(), signal: ending.signal });
+  const responses = stream[Symbol.asyncIterator]();
+  await api.wait(responses.next());
+  const next = responses.next();
+  await api.wait(api.client.put("large", VALUE));
+  t.ok(encode("WatchResponse", (await afterRelease(next)).value).length > VALUE.length);
+});
+
+t.test("a response beyond the limit is refused at once", async (t) => {
+  const { api, shared } = await withFullMemory(t);
+  const memory = new Account(shared, { sender: "", copies: 4000 });
+  t.match(
+    await api.wait(
+      api.gateway.client
+        .onBehalfOf({ memory })
+        .get("large")
+        .catch((error) => error.failure),
+    ),
+    {
+      code: "too_large",
+      message: /request fewer keys/,
+    },
+  );
+});
