@@ -102,6 +102,8 @@ const RULES = {
   "ttl-from-stamp": CLUSTER_0_13,
   /** All ranges of a transaction share one limit on their values, including those that it deletes. */
   "one-range-limit": CLUSTER_0_13,
+  /** Automatic placement does not repeat a move that an operator has canceled. */
+  "held-placement": CLUSTER_0_13,
 } as const satisfies Record<string, ClusterVersion>;
 
 /** Whether the rule applies at this version. A missing version defaults to the oldest. */

@@ -34,6 +34,8 @@ const METRICS = {
   admin_directory: "flag",
   /** Present while the log holds an `upgrade finish` that may still be chosen. The node must not be downgraded then. */
   finish_pending: "flag",
+  /** Present while large range deletes are unfinished. */
+  range_deletes: "count",
   snapshot_slot: "code",
   snapshot_bytes: "bytes",
   /** Present while periodic snapshots are paused. */

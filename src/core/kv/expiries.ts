@@ -156,6 +156,13 @@ export class Expiries {
     return this.#leases.get(id)?.keys.size ?? 0;
   }
 
+  /** Their total length. */
+  keyBytesHeld(id: number): number {
+    let bytes = 0;
+    for (const text of this.#leases.get(id)?.keys ?? []) bytes += text.length;
+    return bytes;
+  }
+
   /** Whether all of a lease's keys satisfy a pure predicate. Repeating the same check takes constant time. */
   holdsOnly(id: number, test: KeyTest): boolean {
     const held = this.#leases.get(id);
@@ -218,6 +225,17 @@ export class Expiries {
   *#leasesBy(byMs: number): DueLeases["leases"] {
     for (const due of this.#due.lowest((one) => isDue(one, byMs)))
       if (due.kind === "lease" && this.#counts(due)) yield due;
+  }
+
+  /** What expires by this cluster time, in the order in which it does. */
+  *dueBy(byMs: number): Iterable<Due> {
+    let last: Due | undefined;
+    for (const due of this.#due.ascending()) {
+      if (!isDue(due, byMs)) return;
+      // A renewal within the same millisecond repeats an entry.
+      if (this.#counts(due) && (last === undefined || endsBefore(last, due))) yield due;
+      last = due;
+    }
   }
 
   /** Takes the first entry out of the queue until `resume`. */

@@ -240,7 +240,17 @@ export class Machine {
   /** Leases and key expiries as of the last applied slot. */
   get expiries(): Pick<
     Expiries,
-    "of" | "first" | "lease" | "aliveLease" | "grantRevision" | "leasesFrom" | "keysHeld" | "keysOf" | "size"
+    | "of"
+    | "first"
+    | "lease"
+    | "aliveLease"
+    | "grantRevision"
+    | "leasesFrom"
+    | "keysHeld"
+    | "keyBytesHeld"
+    | "keysOf"
+    | "dueBy"
+    | "size"
   > {
     return this.#expiries;
   }

@@ -67,7 +67,8 @@ export class Version implements ReadTransaction {
       const before = this.table(name);
       if (next.table(name) === before) {
         next.tables.set(name, { ...before, rows: before.rows.slice() });
-        next.freedBytes += Math.min(inPages(before.smallBytes), operations.length * PAGE_BYTES);
+        const rows = operations.filter(({ table }) => table === name).length;
+        next.freedBytes += Math.min(inPages(before.smallBytes), rows * PAGE_BYTES);
       }
       const table = next.table(name);
       const at = indexOf(table.rows, key);

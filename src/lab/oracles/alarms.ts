@@ -30,7 +30,8 @@ function isExpected(members: readonly Member[], member: Member, kind: AlarmKind,
     move_stuck: hasEnded,
     unknown_peer: hasEnded || member.isDismissed,
     disk_full: wasFilled,
-    no_room: wasFilled,
+    // A leader postpones deletes for which its followers have no room.
+    no_room: wasFilled || (hasEnded && members.some(({ storage }) => storage.wasFilled)),
     disk_stalled: wasSlowed && hasEnded,
     state_lost: isStateDamaged,
   };

@@ -7,7 +7,7 @@ import type { Batch, Command, Result } from "../../core/kv/command.ts";
 import { keyText } from "../../core/kv/key-text.ts";
 import { encodeOperation } from "../../core/wire/commands/operation-codec.ts";
 import type { Reply } from "../../core/wire/reply-messages.ts";
-import { SHORTENED_STEP_KEYS_MIN } from "../../node/runtime/space/delete-steps.ts";
+import { SHORTENED_STEP_KEYS_MIN } from "../../node/runtime/space/deletes.ts";
 import { getOrSet } from "../maps.ts";
 import { Compactions } from "./compaction.ts";
 import { equalData } from "./equal-data.ts";
@@ -190,7 +190,7 @@ export class Changes {
 
 /** The client's original payload, before the leader capped a compaction for a backup, or shortened the default steps of a delete. */
 function sentPayload({ operation, payload }: Command): Uint8Array {
-  if (operation.kind === "clear-range" && operation.stepKeys > SHORTENED_STEP_KEYS_MIN)
+  if (operation.kind === "clear-range" && operation.stepKeys >= SHORTENED_STEP_KEYS_MIN)
     return encodeOperation({ ...operation, stepKeys: TXN_KEYS_MAX });
   const revision = operation.kind === "compact" ? operation.wanted : undefined;
   return revision === undefined ? payload : encodeOperation({ kind: "compact", revision });

@@ -201,9 +201,12 @@ export class Ledger {
     const { effects, outcomes } = replica.apply(batch);
     this.logOf(machine.ownedShards.group).add(effects);
     const { timeMs } = machine;
-    const fits =
-      batch.commands.reduce((keys, { operation }) => keys + changedKeysMax(operation), 0) < SLOT_KEYS_MAX;
-    const ended = this.reference.dueKeys(timeMs).filter((key) => fits && mayEnd.includes(key));
+    const room = batch.commands.reduce(
+      (keys, { operation }) => keys - changedKeysMax(operation),
+      SLOT_KEYS_MAX,
+    );
+    const due = this.reference.dueKeys(timeMs).filter((key) => mayEnd.includes(key));
+    const ended = due.slice(0, Math.max(0, room));
     const events = effects.rows.flatMap((row) => (row.table === "events" ? row.events : []));
     // Incoming shards may advance the time within a slot.
     const nextWallMs = (): number | undefined => events.find((event) => event.revision > revision)?.wallMs;

@@ -116,12 +116,15 @@ export class Reference {
     return (this.#moved.get(key) ?? 0) >= moment;
   }
 
-  /** The keys whose TTL has expired. */
+  /** The keys whose TTL has expired, in the order in which they are removed. */
   dueKeys(timeMs: number): readonly string[] {
-    const due: string[] = [];
+    const due: { key: string; atMs: number }[] = [];
     for (const { ends } of this.#stores.values())
-      for (const [key, end] of ends) if (end.kind === "ttl" && end.expiresMs <= timeMs) due.push(key);
-    return due;
+      for (const [key, end] of ends)
+        if (end.kind === "ttl" && end.expiresMs <= timeMs) due.push({ key, atMs: end.expiresMs });
+    return due
+      .sort((left, right) => left.atMs - right.atMs || (left.key < right.key ? -1 : 1))
+      .map(({ key }) => key);
   }
 
   /** Performs an operation on keys of one family. */

@@ -9,6 +9,7 @@ import { isInScope } from "../../core/kv/shards/shard.ts";
 import { SimulatedGateway } from "../apis/simulated-gateway.ts";
 import { History } from "../oracles/history/history.ts";
 import type { SwarmWorldOptions } from "../swarm/world.ts";
+import { withSmallReserve } from "../world/disk-nemesis.ts";
 import type { Member } from "../world/member.ts";
 import { Nemesis } from "../world/nemesis.ts";
 import { SeededRandom } from "../world/seeded-random.ts";
@@ -50,7 +51,10 @@ export class ShardWorld {
 
   constructor(options: SwarmWorldOptions) {
     const random = new SeededRandom(options.seed);
-    const plan = drawShardPlan(random.fork(), options.faultsForMs, options.without);
+    const plan = withSmallReserve(
+      drawShardPlan(random.fork(), options.faultsForMs, options.without),
+      options.seed,
+    );
     const cluster = new ShardedCluster({
       ...options,
       plan,

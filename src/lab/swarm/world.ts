@@ -15,6 +15,7 @@ import { SlotOracle } from "../oracles/protocol/slot-oracle.ts";
 import { Trace, type TraceObserver } from "../trace.ts";
 import { Clients } from "../workload/clients.ts";
 import { HOT_PREFIX } from "../workload/hot-keys.ts";
+import { withSmallReserve } from "../world/disk-nemesis.ts";
 import { keysOfNodes, openEncrypted, openEndpoint } from "../world/encrypted-transport.ts";
 import { genesisOf, type Member, withJoiners } from "../world/member.ts";
 import { Nemesis } from "../world/nemesis.ts";
@@ -91,7 +92,10 @@ export class SwarmWorld {
   constructor(options: SwarmWorldOptions) {
     this.#options = options;
     this.random = new SeededRandom(options.seed);
-    const plan = drawPlan(this.random.fork(), options.faultsForMs, options.without);
+    const plan = withSmallReserve(
+      drawPlan(this.random.fork(), options.faultsForMs, options.without),
+      options.seed,
+    );
     this.plan = plan;
     this.trace = new Trace(options.crypto, () => this.scheduler.nowMs, options.observer);
     this.#bounds = drawBounds(options.seed, this.trace);

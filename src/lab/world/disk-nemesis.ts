@@ -4,6 +4,7 @@ import type { Crypto } from "../../core/base/seams.ts";
 import { damageEntry, damageLog, damageState } from "./disk-damage.ts";
 import type { Member } from "./member.ts";
 import type { DiskCopy } from "./member-disk.ts";
+import { SeededRandom } from "./seeded-random.ts";
 import type { WorldContext } from "./simulated-network.ts";
 import type { DiskFault, SwarmPlan } from "./swarm-plan.ts";
 
@@ -18,6 +19,9 @@ const EXCHANGE_RETRY_MS = 200;
 const LEADER_LOST_MS_MIN = 1500;
 /** Free space on a full disk: none, a few pages, enough for startup, or less than the node's reserve. */
 const LEFT_BYTES = [0, 0, 30_000, 400_000, 100_000_000];
+/** The same as parts of a small reserve: around the thresholds for entries, deletes, trims and writes. */
+const LEFT_PARTS = [0.2, 0.3, 0.4, 0.7, 1.1];
+const SMALL_RESERVES = [undefined, undefined, 256 * 1024, 2 * 1024 * 1024];
 /** All disks are full for this long before the faults end. A node notices that within a second. */
 const LAST_FULL_MS = 2000;
 const SNAPSHOT_POINTS = ["snapshot-before", "received-chunk-before", "state-build-before"] as const;
@@ -28,6 +32,12 @@ export interface FaultContext extends WorldContext {
   readonly plan: SwarmPlan;
   readonly crypto: Crypto;
   readonly members: readonly Member[];
+}
+
+/** Gives half of the seeds with full disks a reserve that their own writes can use up. The draw changes no other seed. */
+export function withSmallReserve<Plan extends SwarmPlan>(plan: Plan, seed: number): Plan {
+  if (!plan.faults.includes("full-disk")) return plan;
+  return { ...plan, reserveBytes: new SeededRandom(~seed).fork().pick(SMALL_RESERVES) };
 }
 
 /**
@@ -144,7 +154,11 @@ export class DiskNemesis {
   #fill(member: Member, forMs = this.#drawMs()): void {
     if (member.isSpared) return;
     this.#occurred("full-disk");
-    member.storage.fill(this.#context.random.pick(LEFT_BYTES));
+    const { random, plan } = this.#context;
+    const { reserveBytes } = plan;
+    member.storage.fill(
+      reserveBytes ? Math.round(reserveBytes * random.pick(LEFT_PARTS)) : random.pick(LEFT_BYTES),
+    );
     this.#context.scheduler.after(forMs, () => member.storage.heal(this.#context.plan.pace));
   }
 

@@ -189,6 +189,8 @@ export interface SwarmPlan {
   readonly snapshotSlots: number;
   /** The thresholds at which a member defragments its files. */
   readonly waste: WasteBounds;
+  /** Each member's `disk.reserve`, if it is not the default. */
+  readonly reserveBytes?: number | undefined;
   /** Slots above its watermark that a member keeps in memory, and that a candidate recovers at once. */
   readonly windowSlots: number;
   /** See `NodeOptions`. */
@@ -206,7 +208,8 @@ export interface SwarmPlan {
 export type Keeping = Pick<
   NodeOptions,
   "tail" | "snapshotPeriod" | "windowSlots" | "waste" | "sharedVoteDelayMs"
->;
+> &
+  Partial<Pick<NodeOptions, "space">>;
 
 /** The node options that a seed varies. */
 export function keepingOf({
@@ -215,6 +218,7 @@ export function keepingOf({
   windowSlots,
   waste,
   sharedVoteDelayMs,
+  reserveBytes,
 }: SwarmPlan): Keeping {
   const bytes = Number.POSITIVE_INFINITY;
   return {
@@ -223,6 +227,7 @@ export function keepingOf({
     windowSlots,
     waste,
     sharedVoteDelayMs,
+    space: { reserveBytes, quotaBytes: undefined },
   };
 }
 

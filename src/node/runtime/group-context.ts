@@ -8,6 +8,7 @@ import type { NodeContext } from "./node-context.ts";
 import { Replies, type ReplyHead } from "./replies.ts";
 import { Compaction } from "./requests/writes/compaction.ts";
 import { Proposals } from "./requests/writes/proposals.ts";
+import { MemberSpace } from "./space/member-space.ts";
 import type { State } from "./state/state.ts";
 
 /** Group components that are created first, because links and permissions depend on the root group's. */
@@ -28,6 +29,7 @@ export interface GroupContext extends Omit<NodeContext, "alarms">, GroupCore {
   readonly replies: Replies;
   readonly proposals: Proposals;
   readonly compaction: Compaction;
+  readonly memberSpace: MemberSpace;
   readonly snapshotStorage: SnapshotStorage;
 }
 
@@ -44,6 +46,7 @@ export function groupContext(node: NodeContext, core: GroupCore): GroupContext {
     replies: new Replies(node, core.head),
     proposals: new Proposals(node.bounds),
     compaction: new Compaction(options.history, core.state.machine),
+    memberSpace: new MemberSpace(node, group),
     snapshotStorage: storage.snapshots(group),
   };
 }

@@ -172,7 +172,7 @@ export class Group {
   }
 
   /** Handles a member's message and its piggybacked data: cluster time and the sender's state hash. */
-  receive(from: NodeId, { message, state, timeMs, resultsLevel }: Received): void {
+  receive(from: NodeId, { message, state, timeMs, resultsLevel, space }: Received): void {
     // An old copy of a disk may have forgotten a promise, so its own vote must not complete a quorum.
     if (message.kind === "accepted" && !this.context.vouching.mayVote) return;
     // A member that cannot store entries requests an empty range. The log is not retained for it.
@@ -190,7 +190,10 @@ export class Group {
     }
     // If the operator chose this node, its current cost becomes the baseline.
     if (message.kind === "hand-over" && this.id === ROOT_GROUP) this.context.survey.beginRound();
-    if (message.kind === "heartbeat-ack") this.#ackedMs.set(from, this.consensus.clock.nowMs());
+    if (message.kind === "heartbeat-ack") {
+      this.#ackedMs.set(from, this.consensus.clock.nowMs());
+      this.context.memberSpace.onReport(from, space);
+    }
     if (resultsLevel) this.context.resultLevels.hear(from, resultsLevel, this.context.clock.nowMs());
     if ("progress" in message) this.writes.voteSharing.onProgress(from, message.progress);
     // A leader of an earlier ballot may be ahead of its successor's time.
@@ -284,6 +287,7 @@ export class Group {
     this.#keepLog(nowMs);
     this.#lag?.tick(this.state.applied, nowMs);
     this.reclaimer.tick();
+    this.writes.order.deletes.tick();
     if (this.context.space.callsFor("flush", this.id)) this.state.hurryTo(this.state.applied);
     this.state.setReserve(this.context.space.reserveBytes);
     if (this.context.space.callsFor("hold-state", this.id)) return;

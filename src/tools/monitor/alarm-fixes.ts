@@ -19,7 +19,8 @@ export function alarmFix({ kind, member }: Pick<Alarm, "kind" | "member">): stri
       "check the path with kvadm net; give a refused node its own data directory back, or replace it",
     unknown_peer: `get a current member's key with kvadm member key on its host; then, as root on ${member}: kvadm member trust KEY`,
     ballot_jump: "run kvadm bundle on the sender, and report a bug",
-    move_stuck: "find the move with kvadm shard ls, and start the missing members of its groups",
+    move_stuck:
+      "find the move with kvadm shard ls, and start the missing members of its groups, or free disk space on them",
     crl_unusable: `put a valid revocation list at the tls.crl of ${member}`,
     certificate_unusable: `repair the TLS files of ${member}; unless it sets tls.cert, you can run kvadm cert renew ${member}`,
     certificate_invalid: `check the clock of ${member}; then run kvadm cert renew ${member} (--host sets its names), or replace its configured certificate files`,

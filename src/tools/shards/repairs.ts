@@ -29,7 +29,7 @@ export interface Repair {
 }
 
 /** Cancels the current and queued moves. No data is lost, regardless of the target group's state. */
-export function cancelMoves({ map, groups }: Layout): Repair | readonly [] {
+export function cancelMoves({ map, groups, nodes }: Layout): Repair | readonly [] {
   const { move } = map;
   const source = groups.find(({ id }) => id === move?.from && !isLost(map, id) && !hasSwitched(map));
   if (source?.hasMajority === false)
@@ -40,7 +40,11 @@ export function cancelMoves({ map, groups }: Layout): Repair | readonly [] {
   if (waiting.length === 0 && source === undefined) return [];
   const moves = waiting.length === 0 && move !== undefined ? [move] : waiting;
   const steps = moves.map((one) => `cancel the move of ${showMove(one)}`);
-  return { changes: [{ kind: "cancel-moves" }], steps, losses: [] };
+  return {
+    changes: [{ kind: "cancel-moves" }, { kind: "hold-placement", members: nodes.map(({ id }) => id) }],
+    steps,
+    losses: [],
+  };
 }
 
 /** With `recover` the shards of a lost group are copied from a survivor, and with `abandon` they start empty. */

@@ -1,6 +1,7 @@
 import * as bytes from "../../../src/core/base/bytes.ts";
 import * as keyTexts from "../../../src/core/kv/key-text.ts";
 import { SimulatedEnvironment } from "../../../src/lab/disk/simulated-environment.ts";
+import { Deletes } from "../../../src/node/runtime/space/deletes.ts";
 import { Space } from "../../../src/node/runtime/space/space.ts";
 import type { Environment } from "../../../src/node/storage/disk.ts";
 import * as record from "../../../src/node/storage/format/record.ts";
@@ -326,6 +327,15 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
         if (fitness === "exhausted") filled.add(space);
         return filled.has(space) ? "exhausted" : fitness;
       });
+    },
+  },
+  {
+    name: "deletes-of-any-size",
+    breaks: "a leader proposes a delete without checking the disk space that it takes",
+    invariants: [47],
+    detectors: [testFile("lab/space-trial.long")],
+    apply() {
+      override(Deletes.prototype, "add", () => (admitted) => admitted);
     },
   },
 ];

@@ -3,6 +3,7 @@ import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { ALL_HOME, hasSwitched, isLost, misplacedCount, type ShardMap } from "../../../core/kv/shards/map.ts";
 import { entryFor, shardsIn } from "../../../core/kv/shards/shard.ts";
+import { ownAlarmsOf } from "../../../core/wire/alarm.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { jsonBytes } from "../../../system/text/key-text.ts";
 import { showShards } from "../../../system/text/shard-text.ts";
@@ -27,7 +28,7 @@ const ASK_MS = 5_000;
 
 /** Grace period before reporting quorum loss: the group may be restarting, or the move may not need it. */
 const NOTE_MS = 3_000;
-/** How long to wait for a group without quorum if `--timeout` is not set. */
+/** How long to wait for a quorum or for disk space if `--timeout` is not set. */
 const STUCK_MS = 30_000;
 
 export function jsonMove({ prefix, shards, from, to }: DueMove): Json {
@@ -49,7 +50,7 @@ export function moveProgress({ map, groups }: GroupPoll): string | undefined {
   return `moving ${showMove(move)}: ${hasSwitched(map) ? "deleting the old copy" : `${copied} keys copied`}`;
 }
 
-/** Waits for all shard moves, and returns the map. `--timeout`, Ctrl-C or a loss of quorum ends the wait, but not the moves. */
+/** Waits for all shard moves, and returns the map. `--timeout`, Ctrl-C or a lasting obstacle ends the wait, but not the moves. */
 export async function awaitMoves(run: Run, client: Client, start: ShardMap): Promise<ShardMap> {
   const timeoutMs = namedTimeoutOf(run);
   const endMs = performance.now() + (timeoutMs ?? Number.POSITIVE_INFINITY);
@@ -59,7 +60,7 @@ export async function awaitMoves(run: Run, client: Client, start: ShardMap): Pro
     for (; performance.now() < endMs; await pause(POLL_MS)) {
       const poll = await look(client);
       if (poll !== undefined && poll.map.move === undefined && misplaced(poll.map) === 0) return poll.map;
-      const text = obstacleOf(poll, start);
+      const text = obstacleOf(poll, start) ?? poll?.alarm;
       if (text !== obstacle?.text)
         obstacle = text === undefined ? undefined : { text, sinceMs: performance.now(), isTold: false };
       const stuckMs = obstacle === undefined ? 0 : performance.now() - obstacle.sinceMs;
@@ -91,15 +92,19 @@ export function refuseUndone(before: ShardMap, planned: ShardMap, settled: Shard
   });
   if (isUndone)
     throw unsafe(
-      "some shards have not moved, because another command canceled or reversed their move: see kvadm shard ls",
+      "some shards have not moved, because their move was canceled or reversed, by another command or for lack of disk space: see kvadm shard ls",
     );
 }
 
 /** Undefined while the root group does not respond. */
-async function look(client: Client): Promise<GroupPoll | undefined> {
+async function look(
+  client: Client,
+): Promise<(GroupPoll & { readonly alarm: string | undefined }) | undefined> {
   try {
     const members = await pollMembers(client, ASK_MS);
-    return groupPoll(await client.shards.view({ timeoutMs: ASK_MS }), members);
+    const alarms = members.flatMap(({ status }) => (status === undefined ? [] : ownAlarmsOf(status)));
+    const alarm = alarms.find(({ kind }) => kind === "move_stuck")?.text;
+    return { ...groupPoll(await client.shards.view({ timeoutMs: ASK_MS }), members), alarm };
   } catch (error) {
     if (error instanceof KvdError && error.failure.retryable) return undefined;
     throw error;

@@ -1,5 +1,5 @@
 import { copyBytes } from "../../base/bytes.ts";
-import { CLUSTER_0_2, CLUSTER_0_12 } from "../../base/cluster-version.ts";
+import { CLUSTER_0_2, CLUSTER_0_12, CLUSTER_0_13 } from "../../base/cluster-version.ts";
 import type { Failure } from "../../base/errors.ts";
 import { failure } from "../../base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
@@ -49,8 +49,9 @@ export const repairMap = operation({
   acts: ({ changes }) => mapActs(changes),
   versionNeeded(operation) {
     const changes = decodeShape(MAP_REPAIRS, operation.changes);
-    const setsSize = typeof changes !== "string" && changes.some(({ kind }) => kind === "set-size");
-    return setsSize ? CLUSTER_0_12 : CLUSTER_0_2;
+    const kinds = typeof changes === "string" ? [] : changes.map(({ kind }) => kind);
+    if (kinds.includes("hold-placement")) return CLUSTER_0_13;
+    return kinds.includes("set-size") ? CLUSTER_0_12 : CLUSTER_0_2;
   },
   valueCost: READS_NO_VALUE,
   apply: (change, draft) =>
@@ -85,6 +86,8 @@ function changeText(change: MapChange): string {
       return `declared group ${change.id} lost`;
     case "set-size":
       return `noted that group ${change.id} should have ${change.size} members`;
+    case "hold-placement":
+      return "suspended automatic placement";
     case "cancel-moves":
       return "cancelled the moves";
     default:

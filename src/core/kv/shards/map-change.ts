@@ -63,7 +63,9 @@ type Repair =
   /** Ends a move whose shards stay with the source group. */
   | { readonly kind: "drop-move" }
   /** Records that a group has fewer members than it should. */
-  | { readonly kind: "set-size"; readonly id: GroupId; readonly size: number };
+  | { readonly kind: "set-size"; readonly id: GroupId; readonly size: number }
+  /** Suspends automatic placement until these members change, or shards are assigned again. */
+  | { readonly kind: "hold-placement"; readonly members: readonly NodeId[] };
 
 const ROUTINE_SHAPES = {
   "add-group": { members: GROUP_MEMBERS, isPinned: BOOLEAN },
@@ -87,6 +89,7 @@ export const MAP_REPAIRS = changeList(
     "lose-group": { id: GROUP_ID, survivor: optional(NODE_ID) },
     "drop-move": {},
     "set-size": { id: GROUP_ID, size: checked(WHOLE, (size) => size >= 1 && size <= MEMBERS_MAX, "a size") },
+    "hold-placement": { members: GROUP_MEMBERS },
   }),
   GROUPS_MAX * (4 + PREFIXES_MAX),
 );
@@ -102,7 +105,11 @@ export function supportedChanges(
   changes: readonly MapChange[],
   version: number | undefined,
 ): readonly MapChange[] {
-  return changes.filter(({ kind }) => kind !== "set-size" || hasRule(version, "group-sizes"));
+  return changes.filter(
+    ({ kind }) =>
+      (kind !== "set-size" || hasRule(version, "group-sizes")) &&
+      (kind !== "hold-placement" || hasRule(version, "held-placement")),
+  );
 }
 
 /** Applies the changes and returns the next epoch's map, or the reason for rejecting them. */
@@ -147,6 +154,8 @@ function afterChange(map: ShardMap, change: MapChange): ShardMap | string {
         ...map,
         groups: map.groups.map((one) => (one.id === change.id ? { ...one, size: change.size } : one)),
       };
+    case "hold-placement":
+      return { ...map, heldFor: change.members };
     default:
       return unreachable(change);
   }
@@ -208,7 +217,10 @@ function isCalledOff(map: ShardMap): boolean {
   return map.move !== undefined && !hasSwitched(map) && (map.isCancelled ?? isLost(map, map.move.to));
 }
 
-function withTargets(map: ShardMap, { prefix, targets }: Omit<ShardedPrefix, "owners">): ShardMap | string {
+function withTargets(
+  { heldFor: _, ...map }: ShardMap,
+  { prefix, targets }: Omit<ShardedPrefix, "owners">,
+): ShardMap | string {
   if (prefix.length === 0 || prefix.length > PREFIX_BYTES_MAX)
     return `a sharded prefix has 1 to ${PREFIX_BYTES_MAX} bytes`;
   const unfit = [...new Set(targets)].find(

@@ -59,6 +59,8 @@ export interface ShardMap {
   readonly move: Move | undefined;
   /** Set when an operator has canceled that move. Stored alongside the map and not sent to clients. */
   readonly isCancelled?: true;
+  /** Placement plans nothing while these are the cluster's members, because an operator has canceled a move. Stored likewise. */
+  readonly heldFor?: readonly NodeId[];
   /** Recent moves that transferred ownership, oldest first. */
   readonly past: readonly (Move & Handoff)[];
 }
@@ -156,7 +158,7 @@ const SHARD_GROUP: Shape<ShardGroup> = {
   },
 };
 
-export const SHARD_MAP = struct<Omit<ShardMap, "isCancelled">>({
+export const SHARD_MAP = struct<Omit<ShardMap, "isCancelled" | "heldFor">>({
   epoch: WHOLE,
   nextGroup: GROUP_ID,
   groups: listOf(SHARD_GROUP),

@@ -9,7 +9,7 @@ import { BOOLEAN, BYTES, encodeShape, listOf, optional, struct, variants, WHOLE 
 import type { KeyInterval } from "../key-record.ts";
 import { locate } from "./location.ts";
 import type { Handoff, Move, ShardMap } from "./map.ts";
-import { EMPTY_MAP, HANDOFF_FIELDS, MOVE, SHARD_MAP } from "./map.ts";
+import { EMPTY_MAP, GROUP_MEMBERS, HANDOFF_FIELDS, MOVE, SHARD_MAP } from "./map.ts";
 import type { CopyCursor } from "./page.ts";
 import { COPY_CURSOR } from "./page.ts";
 import type { Scope } from "./shard.ts";
@@ -74,6 +74,7 @@ export class OwnedShards {
     this.#transfers = TRANSFERS.read(reader);
     this.#part = PART.read(reader);
     if (!reader.isAtEnd && BOOLEAN.read(reader)) this.#map = { ...this.#map, isCancelled: true };
+    if (!reader.isAtEnd) this.#map = { ...this.#map, heldFor: GROUP_MEMBERS.read(reader) };
     reader.finish();
   }
 
@@ -207,8 +208,10 @@ export class OwnedShards {
       encodeShape(TRANSFERS, this.#transfers),
     ]);
     // Unless a move was canceled, the encoding matches that of 0.2.0, whose nodes compare their state with this one.
-    const cancelled = this.#map.isCancelled ? [encodeShape(BOOLEAN, true)] : [];
-    this.#encoded = concatBytes([this.#head, encodeShape(PART, this.#part), ...cancelled]);
+    const { isCancelled = false, heldFor } = this.#map;
+    const cancelled = isCancelled || heldFor ? [encodeShape(BOOLEAN, isCancelled)] : [];
+    const held = heldFor ? [encodeShape(GROUP_MEMBERS, heldFor)] : [];
+    this.#encoded = concatBytes([this.#head, encodeShape(PART, this.#part), ...cancelled, ...held]);
   }
 }
 

@@ -24,6 +24,7 @@ export function placementPlan(
   map: ShardMap,
   { members: all, available, learners = [] }: ClusterNodes,
 ): readonly MapChange[] {
+  if (map.heldFor?.length === all.length && map.heldFor.every((node) => all.includes(node))) return [];
   const groups = map.groups.filter(({ isRetired }) => !isRetired);
   const byLoad = leastLoaded(
     groups.map(({ members }) => members),
@@ -107,6 +108,6 @@ function spreadLeaders(
   return new Map([...led].flatMap(([node, groups]) => Array.from(groups, ({ id }) => [id, node] as const)));
 }
 
-function hasMajority(members: readonly NodeId[], nodes: readonly NodeId[]): boolean {
+export function hasMajority(members: readonly NodeId[], nodes: readonly NodeId[]): boolean {
   return 2 * members.filter((node) => nodes.includes(node)).length > members.length;
 }

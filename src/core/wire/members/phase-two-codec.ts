@@ -14,7 +14,7 @@ import { amountField, countField, malformed, positiveField, slotField, usedBallo
 import { encodePayload, MESSAGE_TYPE } from "../payload.ts";
 import { kvd } from "../schema.generated.js";
 import type { ForwardedWrite, Piggyback } from "./received.ts";
-import { type Received, received, stateBody, stateField } from "./received.ts";
+import { type Received, received, type SpaceReport, stateBody, stateField } from "./received.ts";
 import { valueField, valueKindNumber } from "./value-codec.ts";
 
 /** These messages are on the path of every write or linearizable read, so their codecs are hand-written. */
@@ -33,6 +33,13 @@ const FORWARDED = declaredMessage<kvd.ForwardedWrite.$Properties, ForwardedWrite
   member: nodeId("member"),
   id: count("request id"),
   index: count("index"),
+});
+
+const SPACE = declaredMessage<kvd.SpaceReport.$Properties, SpaceReport>({
+  freeBytes: count("free bytes"),
+  unusedBytes: count("unused bytes"),
+  reserveBytes: count("reserve"),
+  flushed: count("watermark"),
 });
 
 function encodeAccept(group: GroupId, message: AcceptMessage, { forwarded }: Piggyback): Uint8Array {
@@ -131,7 +138,7 @@ function decodeHeartbeat(reader: protobuf.Reader): Received {
 function encodeHeartbeatAck(
   group: GroupId,
   message: HeartbeatAckMessage,
-  { state, rests, resultsLevel }: Piggyback,
+  { state, rests, resultsLevel, space }: Piggyback,
 ): Uint8Array {
   const { ballot, round, digest, granted, progress } = message;
   const { learned, stateDurable, writeAgeMs, epoch, lacksState = null } = progress;
@@ -153,6 +160,7 @@ function encodeHeartbeatAck(
     stateHash,
     rests,
     resultsLevel: resultsLevel || null,
+    space: space ?? null,
   };
   return encodePayload(MESSAGE_TYPE["heartbeat-ack"], kvd.HeartbeatAck, body);
 }
@@ -170,7 +178,11 @@ function decodeHeartbeatAck(reader: protobuf.Reader): Received {
   };
   const piggyback = { timeMs: 0, state: stateField(body), rests: body.rests, durableEnd: 0 };
   const ack = received(body.group, message, piggyback);
-  return body.resultsLevel > 0 ? { ...ack, resultsLevel: body.resultsLevel } : ack;
+  return {
+    ...ack,
+    ...(body.resultsLevel > 0 && { resultsLevel: body.resultsLevel }),
+    ...(body.space && { space: SPACE.read(body.space) }),
+  };
 }
 
 /** Checks that the slots are sorted and non-empty. Reuses the decoder's array. */

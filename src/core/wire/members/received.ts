@@ -15,6 +15,17 @@ export interface ForwardedWrite {
   readonly index: number;
 }
 
+/** The disk space that a member has left once its pending writes are done. */
+export interface SpaceReport {
+  /** For one group, including the free pages of its file. */
+  readonly freeBytes: number;
+  /** For new files. */
+  readonly unusedBytes: number;
+  readonly reserveBytes: number;
+  /** The group's state had been flushed up to this watermark when the space was measured. */
+  readonly flushed: number;
+}
+
 /** Data that the node adds to Accepts, heartbeats and their acknowledgements. Paxos itself does not use it. */
 export interface Piggyback {
   /** The sender's cluster time in ms for a heartbeat; otherwise 0. */
@@ -29,6 +40,8 @@ export interface Piggyback {
   readonly resultsLevel?: number;
   /** In an Accept, the writes that their followers may answer themselves. */
   readonly forwarded?: readonly ForwardedWrite[] | undefined;
+  /** In a heartbeat's acknowledgement, since 0.13.0. */
+  readonly space?: SpaceReport | undefined;
 }
 
 /** For all other messages. */

@@ -85,9 +85,11 @@ export class Groups {
     this.#chosenAtStart = home.consensus.view.chosen;
     for (const id of context.storage.groups) this.#open(id);
     context.space.watch(() =>
-      this.all.map(({ id, state, pendingBytes, snapshots, reclaimer, consensus }) => ({
+      this.all.map(({ id, state, pendingBytes, snapshots, reclaimer, consensus, writes }) => ({
         ...state.space,
         group: id,
+        deletingBytes: writes.order.deletes.unflushedBytes,
+        flushed: state.durable,
         proposedBytes: pendingBytes,
         snapshotBytes: snapshots.unwrittenBytes,
         isQuorumFull: consensus.quorumSpace === "critical",

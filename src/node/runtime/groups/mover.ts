@@ -8,13 +8,13 @@ import type { Operation } from "../../../core/kv/command.ts";
 import type { ShardMap } from "../../../core/kv/shards/map.ts";
 import { groupOf, isInUse, isLost, misplacedCount } from "../../../core/kv/shards/map.ts";
 import type { MapChange } from "../../../core/kv/shards/map-change.ts";
-import { mapOperation, supportedChanges } from "../../../core/kv/shards/map-change.ts";
-import type { Errand } from "../../../core/kv/shards/move-progress.ts";
+import { changedMap, mapOperation, supportedChanges } from "../../../core/kv/shards/map-change.ts";
+import type { Errand as MoveErrand } from "../../../core/kv/shards/move-progress.ts";
 import { MoveProgress, stageOf } from "../../../core/kv/shards/move-progress.ts";
 import { MOVE_STEP } from "../../../core/kv/shards/move-step.ts";
 import { MOVE_PART } from "../../../core/kv/shards/owned-shards.ts";
 import { COPY_PAGE } from "../../../core/kv/shards/page.ts";
-import { placementPlan } from "../../../core/kv/shards/placement.ts";
+import { hasMajority, placementPlan } from "../../../core/kv/shards/placement.ts";
 import type { ReplyBody } from "../../../core/wire/reply-messages.ts";
 import type { Request } from "../../../core/wire/request-messages.ts";
 import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
@@ -22,6 +22,7 @@ import type { NodeContext } from "../node-context.ts";
 import type { Router } from "../requests/router.ts";
 import { OwnRequests } from "../requests/writes/encoded-command.ts";
 import type { Groups } from "./groups.ts";
+import { type Measure, MoveRoom, measureRequest } from "./move-room.ts";
 
 /** The initial request timeout. It is short because clients may wait for the move, and doubles for slow paths. */
 const ATTEMPT_MS = 600;
@@ -37,8 +38,12 @@ const RETIRED_MS_MAX = HOLD_MS / 2;
 const STEADY_MS = 10_000;
 /** It waits this long for a joining member. One that never starts must not block the repair of groups. */
 const JOINING_MS = 300_000;
-/** An alarm is raised if a move gets no response for this long. */
+/** An alarm is raised if a move gets no response for this long. A move that has had no space for as long is canceled. */
 const STUCK_MS = 30_000;
+
+type Errand = MoveErrand | Measure;
+
+const BEGIN: MapChange = { kind: "begin-move" };
 
 /**
  * Runs on the root group's leader and moves shards to their targets in the map, one move and one request at a time. No
@@ -49,6 +54,9 @@ export class Mover {
   readonly #groups: Groups;
   readonly #router: Router;
   readonly #commands: OwnRequests;
+  readonly #room: MoveRoom;
+  /** Since when a move has waited for disk space. */
+  #shortSinceMs: number | undefined;
   /** When each retired group was first seen empty, and the map epoch at that time. */
   readonly #emptySince = new Map<GroupId, { readonly sinceMs: number; readonly epoch: number }>();
   #progress: MoveProgress | undefined;
@@ -66,6 +74,7 @@ export class Mover {
     this.#groups = groups;
     this.#router = router;
     this.#context = context;
+    this.#room = new MoveRoom(groups);
     this.#commands = new OwnRequests(context.random);
   }
 
@@ -78,15 +87,17 @@ export class Mover {
     const isOutdated = this.#awaited?.kind !== "change-map" && map.epoch !== this.#epoch;
     if (nowMs < this.#nextMs && !isOutdated) return false;
     this.#epoch = map.epoch;
-    if (this.#awaited !== undefined) this.#progress?.onFailure(this.#awaited);
-    const errand = home.time.isLeading ? this.#nextErrand(map, nowMs) : undefined;
+    if (this.#awaited?.kind === "step") this.#progress?.onFailure(this.#awaited);
+    const next = home.time.isLeading ? this.#nextErrand(map, nowMs) : undefined;
+    const errand = typeof next === "string" ? undefined : next;
+    if (errand?.kind !== "measure") this.#noteShortage(typeof next === "string" ? next : undefined, nowMs);
     if (errand === undefined || this.#isIdle) this.#noteAnswer(nowMs);
     this.#isIdle = errand === undefined;
     this.#attemptMs =
       this.#awaited === undefined ? this.#attemptMs : Math.min(2 * this.#attemptMs, ATTEMPT_MS_MAX);
     this.#awaited = errand;
     if (errand === undefined) {
-      this.#progress = undefined;
+      if (next === undefined) this.#progress = undefined;
       // A follower checks often during a move, because it may have to take over.
       this.#nextMs = nowMs + (map.move === undefined ? LOOK_MS : RETRY_MS);
       return false;
@@ -101,18 +112,46 @@ export class Mover {
     return true;
   }
 
-  #nextErrand(map: ShardMap, nowMs: number): Errand | undefined {
+  /** A string says why a move has to wait for disk space. */
+  #nextErrand(map: ShardMap, nowMs: number): Errand | string | undefined {
     const { move } = map;
     if (move !== undefined) {
       if (this.#progress?.move.epoch !== move.epoch) this.#progress = new MoveProgress(move);
       const isServed = (id: GroupId): boolean => isLost(map, id) && !this.#groups.isGraceOver(id);
       if (isServed(move.from) || isServed(move.to)) return undefined;
-      return this.#progress.next(stageOf(map, move));
+      const errand = this.#progress.next(stageOf(map, move));
+      const isInBulk =
+        errand.kind === "read-page" && errand.cursor.pages > 0 && errand.cursor.nextKey !== undefined;
+      const shortage = isInBulk && !isLost(map, move.from) ? this.#room.shortage(map, move) : undefined;
+      if (shortage === undefined) return errand;
+      // The source group cannot compact during a move, so it must not wait forever.
+      if (nowMs - (this.#shortSinceMs ?? nowMs) < STUCK_MS) return shortage;
+      this.#context.log("warning", "move_canceled", { because: shortage });
+      return { kind: "change-map", changes: [{ kind: "cancel-moves" }] };
     }
-    const changes = this.#drops(map, nowMs);
-    if (map.prefixes.some((prefix) => misplacedCount(prefix) > 0)) changes.push({ kind: "begin-move" });
-    else changes.push(...this.#placement(map, nowMs));
-    return changes.length === 0 ? undefined : { kind: "change-map", changes };
+    const drops = this.#drops(map, nowMs);
+    const isPlanned = map.prefixes.some((prefix) => misplacedCount(prefix) > 0);
+    const changes = isPlanned ? [BEGIN] : this.#placement(map, nowMs);
+    const obstacle = changes.length === 0 ? undefined : this.#obstacle(map, isPlanned ? [] : changes, nowMs);
+    const all = obstacle === undefined ? [...drops, ...changes] : drops;
+    return all.length === 0 ? obstacle : { kind: "change-map", changes: all };
+  }
+
+  /** What keeps the first move after this plan from beginning. The keys of a lost group are unavailable until they have moved. */
+  #obstacle(before: ShardMap, plan: readonly MapChange[], nowMs: number): Errand | string | undefined {
+    const map = changedMap(before, [...plan, BEGIN]);
+    if (typeof map === "string" || map.move === undefined || isLost(map, map.move.from)) return undefined;
+    const source = groupOf(map, map.move.from);
+    // Such shards cannot be measured. The move begins, so that operators see what it waits for.
+    if (source !== undefined && !hasMajority(source.members, this.#groups.answering)) return undefined;
+    return this.#room.check(map, map.move, nowMs);
+  }
+
+  #noteShortage(text: string | undefined, nowMs: number): void {
+    const { alarms } = this.#context;
+    this.#shortSinceMs = text === undefined ? undefined : (this.#shortSinceMs ?? nowMs);
+    if (text === undefined) alarms.clear("move_stuck", "space");
+    else alarms.raise("move_stuck", `${text}: free some, or run kvadm shard cancel`, "space");
   }
 
   #drops(map: ShardMap, nowMs: number): MapChange[] {
@@ -131,12 +170,11 @@ export class Mover {
   #stayMs(id: GroupId, epoch: number): number {
     const { map, home, answering } = this.#groups;
     const members = groupOf(map, id)?.members ?? [];
-    const hasMajority = 2 * members.filter((member) => answering.includes(member)).length > members.length;
     const { machine } = home.state;
     const isNeeded = [...machine.sideLog.holds.live(machine).values()].some(
       ({ mapEpoch }) => mapEpoch < epoch,
     );
-    return isNeeded && hasMajority ? RETIRED_MS_MAX : RETIRED_MS;
+    return isNeeded && hasMajority(members, answering) ? RETIRED_MS_MAX : RETIRED_MS;
   }
 
   #placement(map: ShardMap, nowMs: number): readonly MapChange[] {
@@ -153,6 +191,7 @@ export class Mover {
 
   #requestOf(errand: Errand, { epoch }: ShardMap): Request {
     const asked = { id: 0, timeoutMs: this.#attemptMs };
+    if (errand.kind === "measure") return { ...asked, ...measureRequest(errand) };
     if (errand.kind === "read-page")
       return { ...errand, ...asked, kind: "copy-page", consistency: LINEARIZABLE };
     const [group, operation]: [GroupId, Operation] =
@@ -176,11 +215,15 @@ export class Mover {
 
   /** Returns false if the reply does not advance the move. */
   #learn(errand: Errand, body: ReplyBody): boolean {
-    if (body.kind === "failure") this.#progress?.onFailure(errand);
+    if (body.kind === "failure" && errand.kind === "step") this.#progress?.onFailure(errand);
     if (body.kind === "shards") {
       const page = decodeShape(COPY_PAGE, body.content);
       if (typeof page !== "string") this.#progress?.onPage(page);
       return typeof page !== "string";
+    }
+    if (body.kind === "range" && body.usage !== undefined) {
+      this.#room.onMeasured(body.usage);
+      return true;
     }
     if (body.kind !== "result") return false;
     if (errand.kind !== "step" || body.result.kind !== "move-step") return true;

@@ -1,6 +1,5 @@
 import type { GroupContext } from "../group-context.ts";
 import { discardable, needsOf, warnOfOverride } from "../requests/writes/retention.ts";
-import { deleteStepBytes, isDeletePostponed } from "../space/delete-steps.ts";
 
 /** Lets the node measure what one compaction has freed before it proposes the next. */
 const PAUSE_MS = 1_000;
@@ -57,7 +56,6 @@ export class Reclaimer {
         "trim",
       );
     else alarms.clear("no_room", "trim");
-    this.#reportPostponedDelete();
     if (!space.callsFor("compact", group)) return;
     const { isTrimming } = this;
     if (isTrimming && !space.callsFor("compact-all", group)) this.#busyMs = clock.nowMs();
@@ -72,18 +70,6 @@ export class Reclaimer {
     if (oldest !== undefined && oldest.revision <= compacted) return false;
     this.#trimmed = compacted;
     return true;
-  }
-
-  #reportPostponedDelete(): void {
-    const { state, time, alarms } = this.#context;
-    if (!time.isLeading || !isDeletePostponed(this.#context)) return alarms.clear("no_room", "delete");
-    // Pending writes are overestimated, so the next step may fit once the earlier ones are flushed.
-    if (state.isFlushing || state.space.unflushedBytes >= deleteStepBytes(this.#context)) return;
-    alarms.raise(
-      "no_room",
-      "the disk has no room to finish a range delete: free some space, or run kvadm compact --history now",
-      "delete",
-    );
   }
 
   /** Changes that a backup needs are discarded only if deleting all other expendable history was not enough. */

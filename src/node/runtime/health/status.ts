@@ -157,6 +157,7 @@ export class Status {
           ...sideLog.watched.map(({ untilMs }) => untilMs),
         ) || undefined,
       finish_pending: hasUnappliedFinish(home.context) ? 1 : undefined,
+      range_deletes: all.reduce((sum, { state }) => sum + state.machine.clearings.length, 0) || undefined,
       disk_unused_bytes: defragmenter.unusedBytes,
       disk_expendable_bytes: this.#expendableBytes(),
       disk_available_bytes: usage && space.availableBytes,

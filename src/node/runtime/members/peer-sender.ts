@@ -59,6 +59,7 @@ export class PeerSender {
       rests: group === ROOT_GROUP && quiescence.onSent(message),
       durableEnd: this.durableEnd,
       resultsLevel: this.#context.resultLevels.told,
+      space: message.kind === "heartbeat-ack" ? this.#context.space.reportFor(group) : undefined,
       forwarded: proposed?.sharesVote && forwardedAmong(proposed.origins, this.#context),
     });
     if (message.kind === "accept") this.#late?.onAccept(message, clock.nowMs());

@@ -194,21 +194,28 @@ export class Defragmenter {
     const { chosen } = consensus.view;
     yield* this.#while(group, () => {
       const { needed, damaged } = consensus.view;
-      return state.applied < chosen && !state.isLost && needed === undefined && damaged === 0;
+      return (
+        state.applied < chosen &&
+        !state.isLost &&
+        !this.#isHeld(group) &&
+        needed === undefined &&
+        damaged === 0
+      );
     });
     const [applied, { compacted }] = [state.applied, state.machine];
     if (round.isRequested) state.skipPausesTo(applied);
     yield* this.#while(group, () => {
       state.hurryTo(applied);
       const isTrimming = !reclaimer.isTrimmedTo(compacted) && !state.space.isTrimWaiting;
-      return !state.isLost && (state.durable < applied || isTrimming);
+      return !state.isLost && !this.#isHeld(group) && (state.durable < applied || isTrimming);
     });
   }
 
   *#defragmentAll(round: Round): Steps {
     this.#trouble = { neededBytes: 0, isDamaged: false, isLimited: false };
-    for (const { state } of this.#groups.all)
-      if (state.space.isTrimWaiting) this.#note(round, "no-space", state.bytes);
+    for (const group of this.#groups.all)
+      if (group.state.space.isTrimWaiting || this.#isHeld(group))
+        this.#note(round, "no-space", group.state.bytes);
     for (const group of this.#groups.all) yield* this.#defragmentSnapshot(round, group, group.state.durable);
     yield* this.#defragmentLog(round);
     for (const group of this.#groups.all) yield* this.#defragmentState(round, group);
@@ -319,6 +326,11 @@ export class Defragmenter {
       this.#groups.wake(group.id);
       yield;
     }
+  }
+
+  /** Whether the disk is too full for the group's next flush. Waiting for that would never end. */
+  #isHeld({ id }: Group): boolean {
+    return this.#context.space.callsFor("hold-state", id);
   }
 
   #isHere(group: Group): boolean {

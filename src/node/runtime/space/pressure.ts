@@ -4,7 +4,7 @@
  *
  * A node is *at its limit* when a disk has less than its reserve free, or when the quota is used up. A leader is also at
  * its limit when too few followers have space. Writes that need space are then refused before they are proposed, and
- * deletes pass. Clients do not retry `no_space`, so they are told to wait for as long as the node is freeing space.
+ * deletes pass if they fit (`deletes.ts`). Clients do not retry `no_space`, so they are told to wait for as long as the node is freeing space.
  */
 
 import type { GroupId } from "../../../core/base/ids.ts";

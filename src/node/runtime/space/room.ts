@@ -28,6 +28,10 @@ export interface GroupSpace {
   readonly proposedBytes: number;
   /** Applied, but not yet flushed. */
   readonly unflushedBytes: number;
+  /** What the flush of the applied deletes may take. */
+  readonly deletingBytes?: number;
+  /** The watermark of the state on disk. */
+  readonly flushed?: number;
   /** The unwritten remainder of a snapshot in progress. */
   readonly snapshotBytes: number;
   /** Whether this leader depends on a follower that has space only for deletes and compactions. */

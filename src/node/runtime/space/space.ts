@@ -1,8 +1,8 @@
 import { type Failure, failure } from "../../../core/base/errors.ts";
 import type { GroupId } from "../../../core/base/ids.ts";
-import { UNTOUCHED_DIVISOR } from "../../../core/base/limits.ts";
 import type { Clock, DiskSpace } from "../../../core/base/seams.ts";
 import type { QuorumSpace } from "../../../core/paxos/fitness.ts";
+import type { SpaceReport } from "../../../core/wire/members/received.ts";
 import type { Alarms } from "../health/alarms.ts";
 import { FreeSpaceTrail, type PastSpace } from "./free-space-trail.ts";
 import { LocalBackups } from "./local-backups.ts";
@@ -62,7 +62,7 @@ const TOO_LITTLE_ROOM = failure(
   "not_applied",
   "the leader's disk has too little space for a request of this size; send smaller ones, or free space on the members",
 );
-const FREEING = failure(
+export const FREEING = failure(
   "overloaded",
   "not_applied",
   "the leader is low on disk space and is reclaiming it; try again",
@@ -79,6 +79,8 @@ export class Space {
   #groups: () => readonly GroupSpace[] = () => [];
   /** Undefined before the first check. */
   #last: Assessment | undefined;
+  #measuredGroups: readonly GroupSpace[] = [];
+  #deletingBytes = 0;
   /** The space reserved for writes since the last check. */
   #promisedBytes = 0;
   /** The space required by the last entries that did not fit. */
@@ -168,18 +170,24 @@ export class Space {
     return isDiskFull(room, group, neededBytes) ? TOO_LITTLE_ROOM : FREEING;
   }
 
-  /** Whether a delete that counts as a command of this size leaves the space that a compaction needs. */
-  fitsDelete(group: GroupId, bytes: number): boolean {
-    return this.#leftBytes(group) - storedBytesOf(bytes) >= this.reserveBytes / UNTOUCHED_DIVISOR;
-  }
-
-  /** Whether a delete that counts as a command of this size leaves most of the free space, however little that is. */
-  isSmallDelete(group: GroupId, bytes: number): boolean {
-    return storedBytesOf(bytes) <= EXHAUSTED_PART * this.#leftBytes(group);
-  }
-
-  #leftBytes(group: GroupId): number {
-    return (this.#last?.room.groups.get(group)?.freeBytes ?? Number.POSITIVE_INFINITY) - this.#promisedBytes;
+  /** What this node tells the leader of a group. Undefined before the first check. */
+  reportFor(group: GroupId): SpaceReport | undefined {
+    if (this.#last === undefined) return undefined;
+    const { groups, unusedBytes, data } = this.#last.room;
+    const own = this.#measuredGroups.find((one) => one.group === group);
+    const reserveBytes = Math.ceil(data.reserveBytes);
+    // The leader accounts for the deletes of its own group. Those of others must not make this node seem exhausted.
+    const othersBytes = this.#deletingBytes - (own?.deletingBytes ?? 0);
+    const left = (bytes: number): number => {
+      const ownBytes = Math.max(0, bytes - this.#promisedBytes);
+      return Math.ceil(Math.max(ownBytes - othersBytes, Math.min(ownBytes, EXHAUSTED_PART * reserveBytes)));
+    };
+    return {
+      freeBytes: left(groups.get(group)?.freeBytes ?? unusedBytes),
+      unusedBytes: left(unusedBytes),
+      reserveBytes,
+      flushed: own?.flushed ?? 0,
+    };
   }
 
   /** Call with the size of each command that is admitted. */
@@ -245,6 +253,8 @@ export class Space {
     const measured = { ...used, nowMs, disk, groups: this.#groups(), lackedBytes: this.#lackedBytes };
     const last = assess(measured, this.#limits, this.#last);
     this.#last = last;
+    this.#measuredGroups = measured.groups;
+    this.#deletingBytes = measured.groups.reduce((sum, { deletingBytes = 0 }) => sum + deletingBytes, 0);
     this.#promisedBytes = 0;
     if (last.fitness !== "exhausted") this.#lackedBytes = 0;
     this.#trail.note(last.room.tightest.freeBytes, nowMs);
@@ -308,6 +318,6 @@ function storedBytesOf(bytes: number): number {
   return 2 * PAGE_FACTOR * bytes;
 }
 
-function mebibytes(bytes: number): string {
+export function mebibytes(bytes: number): string {
   return `${Math.ceil(bytes / 2 ** 20)} MiB`;
 }

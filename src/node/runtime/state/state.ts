@@ -83,6 +83,8 @@ export class State {
   readonly #sources: StateSources;
   /** The hashes at recent watermarks, for comparison with other members. */
   readonly hashes: StateHashes;
+  /** The keys that slots have deleted since startup, and the revision of the last one. */
+  readonly deleted = { keys: 0, keyBytes: 0, revision: 0 };
   #loaded: Loaded;
   /** All lower slots are flushed. */
   #durable: Slot;
@@ -340,6 +342,12 @@ export class State {
     // A fast slot's changes are in the overlay already, so it must not be sealed before the other rows follow.
     yield* this.hashes.adding(effects, effects.fast === undefined ? mustPause : NEVER);
     yield* overlay.adding(effects, mustPause);
+    for (const row of effects.rows) {
+      if (row.table !== "tombstones" || row.revision === undefined) continue;
+      this.deleted.keys++;
+      this.deleted.keyBytes += row.key.length;
+      this.deleted.revision = Math.max(this.deleted.revision, row.revision);
+    }
     backlog.shift();
     return outcomes;
   }

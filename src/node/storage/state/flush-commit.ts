@@ -20,7 +20,7 @@ import { stateOperation, unsealedOperation, withChecksum } from "../format/state
 import type { Sizes, StoragePath } from "../sizes.ts";
 import type { StateMark } from "../snapshot.ts";
 import type { WalkStart } from "../snapshots/snapshot-writer.ts";
-import { HistoryTrim } from "./history-trim.ts";
+import { HistoryTrim, type TrimProgress, type TrimSpace } from "./history-trim.ts";
 import type { PackedBatch } from "./packed-batch.ts";
 import { MARK_KEY, type OnDamage, PinnedState, type StateFiles } from "./pinned-state.ts";
 import { changesAt, ReplacedRecords } from "./replaced-records.ts";
@@ -30,8 +30,9 @@ import { keyOperation } from "./value-references.ts";
 export interface FlushSpace {
   /** For copies of replaced records. A full disk must still allow deletes, so the records beyond that are dropped. */
   readonly copyBytes: number;
-  /** See `HistoryTrim.step`. */
-  readonly trimBytes: number;
+  readonly trim: TrimSpace;
+  /** As the last commit left it. */
+  readonly trimProgress: TrimProgress;
   /** Whether less than the reserve is free. Once set, it stays set while a range delete is unfinished. */
   readonly isLow: boolean;
 }
@@ -68,7 +69,11 @@ export class FlushCommit {
     const changeBytes = lengths.slice(firstAtLeast(revisions, compacted + 1, Number));
     for (const { table, value } of this.#rows) if (table === "events") changeBytes.push(value?.length ?? 0);
     this.#replaced = new ReplacedRecords(before, batch.changes, batch.mark.machine, space.isLow);
-    this.#trim = new HistoryTrim(before, { compacted, changeBytes, replaced: this.#replaced }, sizes);
+    this.#trim = new HistoryTrim(
+      before,
+      { compacted, changeBytes, replaced: this.#replaced, before: space.trimProgress },
+      sizes,
+    );
   }
 
   /** The state's mark after the commit. Available once `operations` has finished. */
@@ -81,14 +86,13 @@ export class FlushCommit {
     return this.#trim.wanted;
   }
 
-  /** See `HistoryTrim.neededBytes`. */
-  get neededBytes(): number {
-    return this.#trim.neededBytes;
+  get trimProgress(): TrimProgress {
+    return this.#trim.progress;
   }
 
   /** Looks for compacted changes to remove, for one step. Call until it returns false, and before `operations`. */
   trim(): boolean {
-    return this.#trim.step(this.#space.trimBytes);
+    return this.#trim.step(this.#space.trim);
   }
 
   /** Encodes lazily, so that the main thread can do the work incrementally. Consume it once, before any is written. */

@@ -4,7 +4,7 @@ import { FLUSH_ROWS_MAX, KEY_BYTES_MAX, UNTOUCHED_DIVISOR } from "../../../core/
 import { NO_CHANGES } from "../../../core/kv/memtable/packed-rows.ts";
 import { releaseBlocks } from "../../../core/kv/memtable/spare-blocks.ts";
 import { detached, type GroupDeps } from "../deps.ts";
-import { type Environment, PAGE_BYTES } from "../disk.ts";
+import { type Environment, PAGE_BYTES, REWRITTEN_KEY_BYTES } from "../disk.ts";
 import { formatOf, ROW_TABLES, userKey } from "../format/schema.ts";
 import { type CutChunks, cutChunks, type StreamParts } from "../format/snapshot-chunks.ts";
 import { failStop } from "../lmdb/failed-commits.ts";
@@ -22,7 +22,7 @@ import type { CommitTimer, MarkedBatch, RecoveredState, StateSpace, StateStorage
 import { DiskPace, PAUSE_MS } from "./disk-pace.ts";
 import { FlushCommit, type FlushSpace } from "./flush-commit.ts";
 import { QUEUES } from "./flush-pieces.ts";
-import { trimsMoreThan } from "./history-trim.ts";
+import { isTrimWaiting, type TrimProgress, trimsMoreThan } from "./history-trim.ts";
 import type { LazyThread, StateThread } from "./lazy-thread.ts";
 import { packBatch, withOwnBlocks } from "./packed-batch.ts";
 import { type OnDamage, PinnedState } from "./pinned-state.ts";
@@ -43,6 +43,8 @@ export interface GroupStateParts
 
 /** The fraction of free space that one flush may use for replaced records, and likewise for the values that its trim moves. */
 const COPIED_PART_MAX = 1 / 4;
+/** Below this multiple of the reserve, a trim must not enlarge the state, because that would stop writes. */
+const GROWTH_RESERVES = 1.5;
 
 /**
  * The applied state of one group in LMDB. A flush takes it from one watermark to the next. A small flush is one commit.
@@ -66,8 +68,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   #timer: CommitTimer | undefined;
   /** No compacted change was found since the last commit. */
   #isTrimmed = false;
-  /** The space that the last trim needed; see `HistoryTrim.neededBytes`. */
-  #neededBytes = 0;
+  #trimProgress: TrimProgress = {};
   #reserveBytes = 0;
   /** See `FlushSpace.isLow`. */
   #isLow = false;
@@ -311,8 +312,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     }
   }
 
-  #onCommitted({ mark, paths, neededBytes }: Omit<FlushEnd, "redo" | "blocks">, done: () => void): void {
-    this.#neededBytes = neededBytes;
+  #onCommitted({ mark, paths, trimProgress }: Omit<FlushEnd, "redo" | "blocks">, done: () => void): void {
+    this.#trimProgress = trimProgress;
     if (this.#drop?.isDone) this.#drop = undefined;
     for (const path of paths) this.#parts.onPath?.(path);
     if (this.writer?.passed !== undefined) this.#parts.onPath?.("slice-behind-walk");
@@ -335,11 +336,17 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     // Copies that only some members make would leave them less space than the leader, which paces a range delete.
     const staysLow = this.#isLow && (this.mark.machine.clearings ?? []).length > 0;
     this.#isLow = staysLow || usableBytes < this.#reserveBytes;
+    // A trim is not urgent, so it uses only space that is definitely free and not otherwise needed.
+    const bytes = Math.max(0, usableBytes - this.#reserveBytes / UNTOUCHED_DIVISOR) * COPIED_PART_MAX;
+    const mayGrow = usableBytes > GROWTH_RESERVES * this.#reserveBytes || this.#size.changeBytes <= bytes;
+    const copyBytes = (unusedBytes + spareBytes) * COPIED_PART_MAX;
+    const changesMax =
+      this.#size.rewrittenBytes <= copyBytes ? Number.POSITIVE_INFINITY : copyBytes / REWRITTEN_KEY_BYTES;
     return {
       // A replaced record is stored twice until its flush completes. The flush's own rows and the log need space too.
-      copyBytes: (unusedBytes + spareBytes) * COPIED_PART_MAX,
-      // A trim is not urgent, so it uses only space that is definitely free and not otherwise needed.
-      trimBytes: Math.max(0, usableBytes - this.#reserveBytes / UNTOUCHED_DIVISOR) * COPIED_PART_MAX,
+      copyBytes,
+      trim: { bytes, shrinkingBytes: usableBytes * COPIED_PART_MAX ** 2, mayGrow, changesMax },
+      trimProgress: this.#trimProgress,
       isLow: this.#isLow,
     };
   }
@@ -349,7 +356,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   }
 
   #isTrimWaiting(): boolean {
-    return this.#neededBytes > 0 && this.#neededBytes > this.#flushSpace().trimBytes;
+    return isTrimWaiting(this.#trimProgress, this.mark.machine.compacted, () => this.#flushSpace().trim);
   }
 
   #measure() {

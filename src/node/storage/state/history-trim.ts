@@ -1,7 +1,9 @@
 import { broken } from "../../../core/base/assert.ts";
+import { compareBytes } from "../../../core/base/bytes.ts";
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
+import { EVENT_ROW_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { ChangeRecord } from "../../../core/kv/history/change-record.ts";
-import { eventCount, placedEvents } from "../../../core/kv/history/event-layout.ts";
+import { EMPTY_ROW_BYTES, eventCount, placedEvents } from "../../../core/kv/history/event-layout.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
 import type { ChangeLocation } from "../../../core/kv/memtable/packed-rows.ts";
 import { type FirstRows, PAGE_BYTES, type RangeBounds } from "../disk.ts";
@@ -28,14 +30,52 @@ export interface TrimmingFlush {
   readonly changeBytes: readonly number[];
   /** Notified of each change that is removed. */
   readonly replaced: Pick<ReplacedRecords, "onTrimmed" | "written" | "isRetained">;
+  readonly before: TrimProgress;
+}
+
+/** The disk space that the values which one trim moves may take. */
+export interface TrimSpace {
+  readonly bytes: number;
+  /** For the values of rows that free more than that. */
+  readonly shrinkingBytes: number;
+  /** Whether small values may move even if they then take more space than their row did. */
+  readonly mayGrow: boolean;
+  /** Each change may rewrite the pages of its key, which takes space until the commit is durable. */
+  readonly changesMax: number;
+}
+
+/** What a row's removal would add to other tables. */
+export interface RowMove {
+  readonly bytes: number;
+  readonly effect: "shrinks" | "neutral" | "grows";
+}
+
+/** What one trim tells the next. */
+export interface TrimProgress {
+  /** The oldest row that had no room to go. */
+  readonly blocked?: RowMove | undefined;
+  /** The search behind such a row for others that can go, which began when the history was compacted up to `compacted`. */
+  readonly search?:
+    | { readonly compacted: number; readonly last: Uint8Array; readonly isDone: boolean }
+    | undefined;
+}
+
+/** Whether a trim would remove nothing, for lack of space. */
+export function isTrimWaiting(
+  { blocked, search }: TrimProgress,
+  compacted: number,
+  space: () => TrimSpace,
+): boolean {
+  if (blocked === undefined || search?.isDone !== true || search.compacted < compacted) return false;
+  return blocked.bytes > roomFor(blocked, space());
 }
 
 /**
  * Trims the history on disk: removes some compacted changes, and their tombstones, in the commit of a flush. Moves each
  * value that a key still refers to into that key's row, and counts the rows that are there afterwards.
  *
- * A moved value needs new pages before its old ones are free, and may need more of them. The trim therefore stops early
- * when space is low, and waits if even its first row does not fit.
+ * A moved value needs new pages before its old ones are free, and may need more of them. When space is low, the trim
+ * therefore skips the rows that do not fit, and so reaches the deleted and overwritten values behind them.
  */
 export class HistoryTrim {
   readonly #stored: PinnedState;
@@ -49,8 +89,9 @@ export class HistoryTrim {
   #last: Uint8Array | undefined;
   /** An upper bound on the space that the removed rows' values need in other tables. */
   #movedBytes = 0;
-  /** The `spaceBytes` required if lack of space blocked the trim entirely; otherwise 0. */
-  neededBytes = 0;
+  #changes = 0;
+  #blocked: TrimProgress["blocked"];
+  #search: TrimProgress["search"];
   /** With `#part`, the position of the last change row. */
   #revision: number;
   #part = Number.POSITIVE_INFINITY;
@@ -65,6 +106,8 @@ export class HistoryTrim {
       rows: trimRowsMin + 2 * batch.changeBytes.length,
       bytes: batch.changeBytes.reduce((sum, bytes) => sum + 2 * bytes, trimRowsMin * PAGE_BYTES),
     };
+    const { search } = batch.before;
+    this.#search = search?.isDone && search.compacted < batch.compacted ? undefined : search;
     this.#revision = machine.revision;
     this.#eventRows = counts.eventRows;
     this.#tombstones = counts.tombstones;
@@ -75,27 +118,46 @@ export class HistoryTrim {
     return { eventRows: this.#eventRows, tombstones: this.#tombstones };
   }
 
+  get progress(): TrimProgress {
+    return { blocked: this.#blocked, search: this.#search };
+  }
+
   /** An estimate of the rows that the steps will read. */
   get wanted(): FirstRows {
     const bounds = forgottenRows(undefined, this.#batch.compacted);
     return { table: "events", ...bounds, pagesMax: Math.ceil(this.#allowance.bytes / PAGE_CONTENT_BYTES) };
   }
 
-  /** Removes a bounded number of rows. True when there may be more. All steps together move at most `spaceBytes`. */
-  step(spaceBytes: number): boolean {
+  /** Removes a bounded number of rows. True when there may be more. All steps share `space`. */
+  step(space: TrimSpace): boolean {
     const { compacted } = this.#batch;
     if (this.#eventRows === 0 || compacted === 0) return false;
     let rows = 0;
     let bytes = 0;
     for (const { key, body } of this.#stored.bodies("events", forgottenRows(this.#last, compacted))) {
-      if (this.#allowance.rows <= 0 || this.#allowance.bytes <= 0) return false;
+      if (this.#allowance.rows <= 0 || this.#allowance.bytes <= 0 || this.#changes > space.changesMax)
+        return false;
       if (rows === ROWS_PER_STEP_MAX || bytes > BYTES_PER_STEP_MAX) return true;
-      this.#movedBytes += storedBytesMax(body.length);
-      if (this.#movedBytes > spaceBytes && !this.#fits(key, body, spaceBytes)) return false;
-      this.#take(key, body);
+      const move = this.#moveOf(key, body, space);
+      const roomBytes = roomFor(move, space);
+      if (move.bytes > roomBytes) {
+        const searched = this.#blocked === undefined ? this.#search?.last : undefined;
+        this.#blocked ??= move;
+        if (searched !== undefined && compareBytes(key, searched) <= 0) {
+          this.#last = searched;
+          return true;
+        }
+      } else if (move.bytes > 0 && this.#movedBytes + move.bytes > roomBytes) return false;
+      else {
+        this.#movedBytes += move.bytes;
+        this.#take(key, body);
+      }
+      this.#pass(key, body);
       rows++;
       bytes += body.length;
     }
+    if (this.#blocked === undefined) this.#search = undefined;
+    else this.#search &&= { ...this.#search, isDone: true };
     return false;
   }
 
@@ -121,7 +183,11 @@ export class HistoryTrim {
   }
 
   /** Trims matter most on a full disk, so if the estimate does not fit, this checks which values really move. */
-  #fits(key: Uint8Array, body: Uint8Array, spaceBytes: number): boolean {
+  #moveOf(key: Uint8Array, body: Uint8Array, space: TrimSpace): RowMove {
+    // A large value takes about as many pages in either table.
+    const effect = body.length > EMPTY_ROW_BYTES + EVENT_ROW_BYTES_MAX ? "neutral" : "grows";
+    const most = { bytes: storedBytesMax(body.length), effect } as const;
+    if (this.#movedBytes + most.bytes <= roomFor(most, space)) return most;
     const [revision, part] = [readRevision(key), readChunk(key)];
     let bytes = 0;
     for (const [offset, event] of placedEvents(body)) {
@@ -130,17 +196,21 @@ export class HistoryTrim {
         bytes +=
           event.record === undefined ? 0 : storedBytesMax(event.key.length + event.record.value.length);
     }
-    if (this.#last !== undefined) return bytes === 0;
-    if (bytes > spaceBytes) this.neededBytes = bytes;
-    return bytes <= spaceBytes;
+    return { bytes, effect: bytes <= body.length ? "shrinks" : effect };
   }
 
-  #take(key: Uint8Array, body: Uint8Array): void {
+  #pass(key: Uint8Array, body: Uint8Array): void {
     this.#last = key;
     this.#allowance.rows--;
     this.#allowance.bytes -= body.length;
+    if (this.#blocked === undefined) return;
+    this.#search = { compacted: this.#search?.compacted ?? this.#batch.compacted, last: key, isDone: false };
+  }
+
+  #take(key: Uint8Array, body: Uint8Array): void {
     this.operations.push({ table: "events", key, value: undefined });
     this.#eventRows--;
+    this.#changes += eventCount(body);
     const [revision, part] = [readRevision(key), readChunk(key)];
     const { replaced } = this.#batch;
     for (const [offset, event] of placedEvents(body)) {
@@ -177,6 +247,11 @@ export function trimsMoreThan(stored: PinnedState, compacted: number, changesMax
     if (changes > changesMax) return true;
   }
   return false;
+}
+
+function roomFor({ effect }: RowMove, { bytes, shrinkingBytes, mayGrow }: TrimSpace): number {
+  if (effect === "shrinks") return Math.max(bytes, shrinkingBytes);
+  return effect === "neutral" || mayGrow ? bytes : 0;
 }
 
 /** Small rows leave their pages half empty, and a large one may waste most of its last page. */

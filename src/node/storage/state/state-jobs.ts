@@ -35,7 +35,7 @@ export class StateDamage extends Error {
 }
 
 /** The result of a flush's last piece. */
-export interface FlushEnd extends Pick<FlushCommit, "mark" | "paths" | "neededBytes"> {
+export interface FlushEnd extends Pick<FlushCommit, "mark" | "paths" | "trimProgress"> {
   /** The flushed rows that the snapshot scan has already passed. */
   readonly redo: Uint8Array;
   /** The flush's blocks, returned for reuse. */
@@ -132,9 +132,9 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
     state.release();
     if (writer.hasDeferred) commit.paths.add("large-row-deferred");
     const { blocks } = batch.changes;
-    const { mark, paths, neededBytes } = commit;
+    const { mark, paths, trimProgress } = commit;
     return {
-      output: { ...piece, end: { mark, paths, neededBytes, redo, blocks } },
+      output: { ...piece, end: { mark, paths, trimProgress, redo, blocks } },
       moved: [redo, ...blocks],
       spent: batch.rows,
     };

@@ -248,3 +248,14 @@ t.test("a disk without any free space takes a new leader's empty entry, and no o
   look({ freeBytes: 0 });
   t.same([space.admitForElection(40), space.admitForElection(10_000)], [true, false]);
 });
+
+t.test("the space reported for a group lacks what the deletes of other groups will take", async (t) => {
+  const { look, space, home, others } = watched({ reserveBytes: 100 * MIB });
+  const other = 1 as GroupId;
+  others.push({ group: other, spareBytes: 0 });
+  home.deletingBytes = 200 * MIB;
+  look({ freeBytes: 500 * MIB });
+  t.same([space.reportFor(ROOT_GROUP)?.freeBytes, space.reportFor(other)?.freeBytes], [500 * MIB, 300 * MIB]);
+  look({ freeBytes: 150 * MIB });
+  t.equal(space.reportFor(other)?.freeBytes, 25 * MIB, "the node still stores entries");
+});

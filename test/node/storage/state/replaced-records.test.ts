@@ -19,7 +19,12 @@ import { learn } from "../../../framework/storage/snapshot-contract.ts";
 import { comparable, record } from "../../../framework/storage/storage-fixture.ts";
 
 const KEYS = Array.from({ length: 80 }, (_, key) => key);
-const NO_COPIES = { copyBytes: 0, trimBytes: 2 ** 40, isLow: false };
+const NO_COPIES = {
+  copyBytes: 0,
+  trim: { bytes: 2 ** 40, shrinkingBytes: 0, mayGrow: true, changesMax: 2 ** 40 },
+  trimProgress: {},
+  isLow: false,
+};
 
 /** A reserve that the disk is below, but that leaves a trim room to move values. */
 function reserveAbove(path: string): number {

@@ -36,7 +36,12 @@ import {
   record,
 } from "../../../framework/storage/storage-fixture.ts";
 
-const AMPLE_SPACE = { copyBytes: 2 ** 40, trimBytes: 2 ** 40, isLow: false };
+const AMPLE_SPACE = {
+  copyBytes: 2 ** 40,
+  trim: { bytes: 2 ** 40, shrinkingBytes: 0, mayGrow: true, changesMax: 2 ** 40 },
+  trimProgress: {},
+  isLow: false,
+};
 
 const large = (seed = 0) => Array.from({ length: SIZES.smallRowsMax + 1 }, (_, key) => put(key, 100, seed));
 

@@ -92,6 +92,43 @@ t.test(
   },
 );
 
+t.test(
+  "without free disk space, a trim reaches the deleted values behind those that it cannot move",
+  async (t) => {
+    const { storage, state, model, write } = await setUp(t);
+    const trimAll = async (): Promise<void> => {
+      while (await new Promise((end) => state.trim?.(() => end(true)) || end(false)));
+    };
+    const keys = Array.from({ length: 4500 }, (_, key) => key);
+    // More rows than one commit may skip.
+    for (let at = 0; at < keys.length; at += 500)
+      await write(...keys.slice(at, at + 500).map((key) => put(key, 800)));
+    for (let at = 3000; at < keys.length; at += 500)
+      await write(...keys.slice(at, at + 500).map((key) => del(`k${key}`)));
+    state.setReserve?.(Number.MAX_SAFE_INTEGER);
+    await write({ kind: "compact", revision: 6000 });
+    await trimAll();
+    t.equal([...state.eventRows(0)].at(-1)?.revision, 3000);
+    t.equal(
+      [...state.eventRows(0)].length,
+      1500,
+      "current values stay in the history, where they take less space",
+    );
+    t.equal(state.space?.isTrimWaiting, true);
+    deepStrictEqual(contentOf(state, 6000), contentOf(model, 6000));
+
+    await write(...keys.slice(2900, 3000).map((key) => del(`k${key}`)));
+    await write({ kind: "compact", revision: 6100 });
+    await trimAll();
+    t.equal([...state.eventRows(0)].at(-1)?.revision, 2900, "the next compaction searches again");
+    state.setReserve?.(0);
+    await trimAll();
+    t.same([...state.eventRows(0)], []);
+    deepStrictEqual(contentOf(state), contentOf(model, 6100));
+    await storage.close();
+  },
+);
+
 t.test("without a further flush, trims remove what a compaction has left", async (t) => {
   const { storage, state, model, write } = await setUp(t);
   await write(...Array.from({ length: 4000 }, (_, key) => put(key, 1000)));

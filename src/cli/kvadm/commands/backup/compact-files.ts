@@ -1,3 +1,4 @@
+import { ProgramError } from "../../../../core/base/program-error.ts";
 import { DEFRAGMENT_LIMITED, defragmentationOf, diskUseOf } from "../../../../core/wire/disk-metrics.ts";
 import type { HistoryReport } from "../../../../core/wire/history-report.ts";
 import type { NodeStatus } from "../../../../core/wire/status-messages.ts";
@@ -9,7 +10,7 @@ import type { Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { print, printForPeople, printResult, tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
-import { namedTimeoutOf, timeoutOf } from "../../../shared/session/session.ts";
+import { timeoutOf } from "../../../shared/session/session.ts";
 import { ProgressLine } from "../../../shared/terminal/progress-line.ts";
 import { NOW } from "./compact-history.ts";
 import { type NodeSpace, summaryOf } from "./compact-summary.ts";
@@ -39,8 +40,18 @@ interface Compacted {
   readonly history: NodeSpace["history"] | undefined;
 }
 
+interface Limits {
+  readonly keep: number;
+  /** When `--timeout` ends, if it is set. */
+  readonly endMs: number | undefined;
+}
+
 /** Truncates the groups' logs and defragments their nodes, which coordinate to run one at a time. */
-export async function compactFiles(run: Run, groups: readonly AskedGroup[], keep: number): Promise<ExitCode> {
+export async function compactFiles(
+  run: Run,
+  groups: readonly AskedGroup[],
+  limits: Limits,
+): Promise<ExitCode> {
   const isDry = run.args.flag("dry-run");
   const progress = new Progress(run);
   const names = new Set(groups.flatMap(({ members }) => members.map(({ name }) => name)));
@@ -48,8 +59,8 @@ export async function compactFiles(run: Run, groups: readonly AskedGroup[], keep
     [...names].map(async (node): Promise<Compacted> => {
       const found = logsOf(groups, node);
       const logs = isDry
-        ? found.map((log) => wouldShorten(log, keep))
-        : await compactNode(run, found, keep, progress);
+        ? found.map((log) => wouldShorten(log, limits.keep))
+        : await compactNode(run, found, limits, progress);
       return { node, logs, history: await historyOf(logs) };
     }),
   ).finally(() => progress.clear());
@@ -107,7 +118,7 @@ function wouldShorten(log: GroupLog, keep: number): Shortened {
 async function compactNode(
   run: Run,
   logs: readonly GroupLog[],
-  keep: number,
+  { keep, endMs }: Limits,
   progress: Progress,
 ): Promise<readonly Shortened[]> {
   const [first, ...others] = logs;
@@ -116,18 +127,23 @@ async function compactNode(
   const belows = await Promise.all(
     others.map(({ operator, address }) => operator.shortenLog(address, keep, limits)),
   );
-  const onStatus = (status: NodeStatus): void => progress.show(status);
+  const onStatus = (status: NodeStatus): void => {
+    progress.show(status);
+    if (endMs === undefined || performance.now() < endMs) return;
+    const message = `${status.name} is still compacting, and continues in the background; see kvadm status, or repeat this with a longer --timeout`;
+    throw new ProgramError(message, { reason: "notApplied", code: "timeout" });
+  };
   const { below, status } = await first.operator.shrink(first.address, { ...limits, keep, onStatus });
   progress.show(status);
   // A single node retains its log if there is no space for a snapshot.
-  const waitMs = defragmentationOf(status).neededBytes > 0 ? 0 : (namedTimeoutOf(run) ?? TIMEOUT_MS);
-  const endMs = performance.now() + waitMs;
+  const untilMs = defragmentationOf(status).neededBytes > 0 ? 0 : (endMs ?? performance.now() + TIMEOUT_MS);
   return Promise.all(
     logs.map(async (log, index) => {
       const wanted = belows[index - 1] ?? below;
       for (; ; await pause(POLL_MS)) {
         const after = await log.operator.status(log.address, limits);
-        if (after.firstKept >= wanted || performance.now() >= endMs) return { ...log, after, below: wanted };
+        if (after.firstKept >= wanted || performance.now() >= untilMs)
+          return { ...log, after, below: wanted };
       }
     }),
   );

@@ -1,5 +1,7 @@
 import type { Client } from "../../../../client/client.ts";
+import { metricOf } from "../../../../core/base/metrics.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import { pause } from "../../../../system/io/system-timers.ts";
 import { showDuration } from "../../../../system/text/duration.ts";
 import { timeAheadMs } from "../../../../tools/monitor/cluster-findings.ts";
 import { answeredOf } from "../../../../tools/monitor/findings.ts";
@@ -9,12 +11,15 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import type { ExitCode } from "../../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { printResult, warn } from "../../../shared/program/output.ts";
-import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { askNamedGroup } from "../../shards/group-option.ts";
 import { compactFiles } from "./compact-files.ts";
 import { compactHistory, NOW, refuseMalformed, savedRevision } from "./compact-history.ts";
 
 const KEEP_MAX = 1_000_000_000;
+const POLL_MS = 500;
+/** A range delete that has removed no key for this long needs more than a compaction. */
+const STUCK_MS = 15_000;
 
 /** `kvadm compact`: reclaims disk space, including the log retained for lagging members, or discards old key history. */
 export const compactCommand: Command = {
@@ -63,13 +68,35 @@ async function compact(run: Run): Promise<ExitCode> {
     throw usageError("--reset-time cannot be used with --history or --keep");
   if (run.args.flag("force") && history === undefined && !isReset)
     throw usageError("--force requires --history or --reset-time");
+  const timeoutMs = namedTimeoutOf(run);
+  const endMs = timeoutMs === undefined ? undefined : performance.now() + timeoutMs;
   return withClient(run, async (client) => {
-    const groups = await groupsOf(run, client);
+    const isAll = history === NOW && !run.args.flag("dry-run");
+    const groups = await (isAll ? afterRangeDeletes(run, client, endMs) : groupsOf(run, client));
     if (isReset) return resetTime(run, groups);
     if (history !== undefined) await compactHistory(run, groups, history);
     if (history !== undefined && history !== NOW && keep === undefined) return EXIT_CODES.done;
-    return compactFiles(run, groups, keep ?? 0);
+    return compactFiles(run, groups, { keep: keep ?? 0, endMs });
   });
+}
+
+/** On a full disk, a large range delete continues only as its history is discarded. Does that for as long as it helps. */
+async function afterRangeDeletes(
+  run: Run,
+  client: Client,
+  endMs = Number.POSITIVE_INFINITY,
+): Promise<readonly AskedGroup[]> {
+  let fewest = { keys: Number.POSITIVE_INFINITY, sinceMs: 0 };
+  for (; ; await pause(POLL_MS)) {
+    const groups = await groupsOf(run, client);
+    const leaders = groups.map(({ members }) => leaderOf(members)?.status);
+    const [keys, nowMs] = [leaders.reduce((sum, status) => sum + (status?.keys ?? 0), 0), performance.now()];
+    if (keys < fewest.keys) fewest = { keys, sinceMs: nowMs };
+    const isDeleting = leaders.some((status) => metricOf(status?.measures, "range_deletes"));
+    if (!isDeleting || nowMs >= Math.min(endMs, fewest.sinceMs + STUCK_MS)) return groups;
+    for (const [index, { operator }] of groups.entries())
+      await operator.compact(leaders[index]?.revision ?? 0, { force: run.args.flag("force") });
+  }
 }
 
 /** The specified group, or else the root group and all groups with shards. */

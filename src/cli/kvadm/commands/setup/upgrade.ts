@@ -42,6 +42,7 @@ const ENABLED = [
   [CLUSTER_0_13, "numeric comparisons with < and > in transactions"],
   [CLUSTER_0_13, "a history that keeps the TTL of every replaced key, for restores and exports"],
   [CLUSTER_0_13, "lease ids that etcdctl cannot mistake for one another"],
+  [CLUSTER_0_13, "canceled shard moves that kvd does not plan again"],
   [
     CLUSTER_LATEST,
     `data format ${FORMAT_VERSION} and the rules of ${RELEASE}, on which the next release builds`,

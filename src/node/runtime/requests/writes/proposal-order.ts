@@ -2,6 +2,7 @@ import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
 import { type Failure, failure } from "../../../../core/base/errors.ts";
 import type { Slot } from "../../../../core/base/ids.ts";
 import {
+  BATCH_COMMANDS_MAX,
   OVERLAY_BYTES_MAX,
   ROOT_STAMP_MS,
   SLOT_BYTES_MAX,
@@ -18,7 +19,8 @@ import { LEASE_SENDER } from "../../../../core/kv/history/authors.ts";
 import type { NodeKeys } from "../../access/node-keys.ts";
 import type { Stamp } from "../../cluster-clock.ts";
 import type { GroupContext } from "../../group-context.ts";
-import { deleteStepBytes, isDeletePostponed, withFittingSteps } from "../../space/delete-steps.ts";
+import { Deletes, expiryBrake } from "../../space/deletes.ts";
+import { FREEING } from "../../space/space.ts";
 import { futureReason, untimedReason } from "../reads/time-reads.ts";
 import { ClockWatch } from "./clock-watch.ts";
 import { Compactor } from "./compactor.ts";
@@ -37,8 +39,6 @@ export interface Proposal {
   readonly admitted: readonly Admitted[];
   /** The batch's stamp, if it has to be earlier than the current cluster time. */
   readonly earlierMs?: number;
-  /** The size that a step of a range delete counts as. */
-  readonly stepBytes?: number;
 }
 
 const OVERSIZED = failure(
@@ -62,6 +62,7 @@ const NO_CHANGE: Operation = { kind: "compact", revision: 0 };
  */
 export class ProposalOrder {
   readonly compactor: Compactor;
+  readonly deletes: Deletes;
   readonly #context: GroupContext;
   readonly #proposals: Proposals;
   readonly #leaseEnds: LeaseEnds;
@@ -84,6 +85,7 @@ export class ProposalOrder {
     this.#context = context;
     this.#proposals = context.proposals;
     this.compactor = new Compactor(context);
+    this.deletes = new Deletes(context);
     this.#leaseEnds = new LeaseEnds(context);
     this.#clockWatch = new ClockWatch(context);
     this.#etcd = new EtcdUpkeep(context);
@@ -94,11 +96,22 @@ export class ProposalOrder {
   next({ stampMs, stampBallot }: Stamp): Proposal | undefined {
     // After a move to a higher ballot, the recovered slots may still set the clock back.
     if (stampBallot !== this.#context.consensus.view.ballot) return undefined;
+    if (!this.deletes.begin(stampMs)) return undefined;
+    const [proposal, limit] = [this.#due(stampMs), this.deletes.expiryLimit];
+    if (proposal === undefined || limit === undefined) return proposal;
+    for (const last of proposal.admitted.slice(BATCH_COMMANDS_MAX - 1)) this.#refuse(last, FREEING);
+    return {
+      admitted: [...proposal.admitted.slice(0, BATCH_COMMANDS_MAX - 1), this.#ownCommand(expiryBrake(limit))],
+    };
+  }
+
+  #due(stampMs: number): Proposal | undefined {
     if (this.#bootstrap.length > 0) return this.#internal(this.#bootstrap.splice(0));
     const isClearing = this.#isClearingDue();
     const hasCommands = this.#proposals.queued > 0;
     const isDue = isClearing || hasCommands || this.#isEmptyBatchDue(stampMs);
-    const ending = isDue ? this.#leaseEnds.before(stampMs) : undefined;
+    const ending =
+      isDue && this.deletes.expiryLimit === undefined ? this.#leaseEnds.before(stampMs) : undefined;
     if (ending !== undefined) return ending === "wait" ? undefined : this.#revocations(ending);
     const note = this.#clockWatch.next(isDue);
     if (note !== undefined) return this.#internal([note]);
@@ -110,6 +123,7 @@ export class ProposalOrder {
   onProposed(slot: Slot): void {
     const isEmpty = this.#isProposingEmpty;
     this.#isProposingEmpty = false;
+    this.deletes.onProposed(slot);
     this.#wasEmpty = isEmpty;
     if (isEmpty) this.#wasCrowded = false;
     if (isEmpty) this.#emptyBatches.proposed(slot, this.#context.clock.nowMs());
@@ -128,6 +142,7 @@ export class ProposalOrder {
 
   stopLeading(): void {
     this.#emptyBatches.forget();
+    this.deletes.stopLeading();
     this.#bootstrap = [];
   }
 
@@ -152,24 +167,32 @@ export class ProposalOrder {
   /** Every batch without commands takes a step of a range delete. While that must wait, a command stands in. */
   #empty(): Proposal {
     this.#isProposingEmpty = true;
-    if (isDeletePostponed(this.#context)) return this.#internal([NO_CHANGE]);
-    const stepBytes = deleteStepBytes(this.#context);
-    this.#context.space.onAdmitted(stepBytes);
-    return { admitted: [], stepBytes };
+    if (this.deletes.isStepPostponed) return this.#internal([NO_CHANGE]);
+    this.deletes.addStep();
+    return { admitted: [] };
   }
 
   #queued(): Proposal | undefined {
     const { machine, sizeOf } = this.#context.state;
-    const { batch, oversized } = this.#proposals.takeBatch(sizeOf);
+    const { batch: taken, oversized } = this.#proposals.takeBatch(sizeOf);
     if (oversized !== undefined) {
-      if (oversized.origin !== undefined) this.#context.replies.refuse(oversized.origin, OVERSIZED);
+      this.#refuse(oversized, OVERSIZED);
       return this.#queued();
     }
-    if (batch.length === 0) return undefined;
+    const batch: Admitted[] = [];
+    for (const one of taken) {
+      const fitted = this.deletes.add(this.compactor.limited(one));
+      if ("code" in fitted) this.#refuse(one, fitted);
+      else batch.push(withOwnLeases(fitted, machine));
+    }
     const keys = batch.reduce((sum, { command }) => sum + changedKeysMax(command.operation), 0);
     this.#wasCrowded = keys > SLOT_KEYS_MAX / 2;
-    const limited = batch.map((one) => withFittingSteps(this.compactor.limited(one), this.#context));
-    return { admitted: limited.map((one) => withOwnLeases(one, machine)) };
+    // A refusal may have taken a long scan, so the rest of the queue waits for the next iteration.
+    return batch.length > 0 ? { admitted: batch } : undefined;
+  }
+
+  #refuse({ origin }: Admitted, refusal: Failure): void {
+    if (origin !== undefined) this.#context.replies.refuse(origin, refusal);
   }
 
   #internal(operations: readonly Operation[]): Proposal {
@@ -196,12 +219,16 @@ export class ProposalOrder {
     // A single node has applied a step by the time it may propose again.
     if (this.#wasEmpty && this.#proposals.queued > 0) return false;
     // The other half of the memory stays free for those writes.
-    return state.space.unflushedBytes < OVERLAY_BYTES_MAX / 2 && !isDeletePostponed(this.#context);
+    return state.space.unflushedBytes < OVERLAY_BYTES_MAX / 2 && !this.deletes.isStepPostponed;
   }
 
   #isExpiryCrowdedOut(stampMs: number): boolean {
     const { clock, state } = this.#context;
-    if (!this.#wasCrowded || stampMs < (state.machine.expiries.first?.atMs ?? Number.POSITIVE_INFINITY))
+    if (
+      !this.#wasCrowded ||
+      this.deletes.expiryLimit === 0 ||
+      stampMs < (state.machine.expiries.first?.atMs ?? Number.POSITIVE_INFINITY)
+    )
       return false;
     return this.#emptyBatches.isTime(clock.nowMs(), state.applied);
   }
@@ -219,8 +246,9 @@ export class ProposalOrder {
     // The other groups use this leader's clock only once it has stamped a batch.
     const isStampDue = stampBallot !== consensus.view.ballot || stampMs >= stampedMs + ROOT_STAMP_MS;
     if (ownedShards.map.groups.length > 0 && isStampDue) return true;
+    if (this.deletes.expiryLimit === 0) return false;
     // A new cluster's time starts with its first leader. Until then, clients use any node's wall clock.
-    return stampedMs === 0 || stampMs >= (isDeletePostponed(this.#context) ? expiryDueMs : dueMs);
+    return stampedMs === 0 || stampMs >= (this.deletes.isStepPostponed ? expiryDueMs : dueMs);
   }
 
   #isTimeAwaited(): boolean {

@@ -33,7 +33,7 @@ export interface ProposedBatch {
   readonly bytes: Uint8Array;
   /** Whether followers may answer the writes that they have forwarded. */
   readonly sharesVote?: true;
-  /** The total of its commands, or the size that its step of a range delete counts as. */
+  /** The total of its commands. */
   readonly extraBytes?: number;
 }
 

@@ -143,7 +143,7 @@ export class Writes {
   next(): ProposedBatch | undefined {
     const stamp = this.#stamp;
     const proposal = stamp && this.order.next(stamp);
-    this.#hasWork = proposal !== undefined;
+    this.#hasWork = proposal !== undefined || (stamp !== undefined && this.isGathering);
     return stamp && proposal && this.#batchOf(proposal, stamp);
   }
 
@@ -233,7 +233,7 @@ export class Writes {
     this.order.onLeading(firstAdmin);
   }
 
-  #batchOf({ admitted, earlierMs, stepBytes = 0 }: Proposal, stamp: Stamp): ProposedBatch {
+  #batchOf({ admitted, earlierMs }: Proposal, stamp: Stamp): ProposedBatch {
     const origins: (Origin | undefined)[] = [];
     const commands: Command[] = [];
     const encoded: Uint8Array[] = [];
@@ -252,7 +252,7 @@ export class Writes {
       ...raisedVersion(this.#context, commands),
       ...sourcesOf(admitted),
     };
-    const extraBytes = stepBytes + totalExtraBytes(admitted);
+    const extraBytes = totalExtraBytes(admitted);
     const proposed = { batch, origins, bytes: encodeBatch(batch, encoded), extraBytes };
     return this.voteSharing.allows(proposed) ? { ...proposed, sharesVote: true } : proposed;
   }

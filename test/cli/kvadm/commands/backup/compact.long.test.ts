@@ -4,8 +4,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { outcomeLines } from "../../../../../src/cli/kvadm/commands/backup/compact-history.ts";
 import { openClient } from "../../../../../src/client/open.ts";
+import { Operator } from "../../../../../src/client/operator.ts";
 import { SystemClock } from "../../../../../src/system/io/system-clock.ts";
 import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
+import { override, restoreOverrides } from "../../../../framework/override.ts";
 import { dataBytes } from "../../../../framework/storage/data-bytes.ts";
 
 const cluster = await startCluster(t);
@@ -40,6 +42,14 @@ t.test("every node truncates its log to the requested length, and reports the fr
     stdout: /^NODE +ENTRIES_FREED +BYTES +KEPT +LOG +DISK +FREED\nn1 +(\d+)(?: +\S+){4} +\1\n/,
   });
   t.match(await client.put("key", "after"), { version: PUTS + 1 });
+});
+
+t.test("the command ends at its timeout while a node is still at work", async (t) => {
+  t.teardown(restoreOverrides);
+  override(Operator.prototype, "shrink", (_, operator) => async (address, options) => {
+    for (; ; await sleep(50)) options?.onStatus?.(await operator.status(address));
+  });
+  t.match(await kvadm("compact", "--timeout", "2s"), { status: 3, stderr: /still compacting/ });
 });
 
 t.test("a single node makes a snapshot before it shortens its log", async (t) => {
