@@ -151,6 +151,9 @@ export const OVERLAY_BYTES_MAX = 64 * MIB;
 /** Trims and range deletes leave `reserve / UNTOUCHED_DIVISOR` bytes free. With much less, a node stores no entry, not even a delete. */
 export const UNTOUCHED_DIVISOR = 3;
 
+/** A commit copies the pages that it changes. A key that is far from the others has a page of its own in about two tables. */
+export const REWRITTEN_KEY_BYTES = 8 * KIB;
+
 /** Minimum interval between timeout checks. All intervals below are multiples of it. */
 export const TICK_MS = 10;
 

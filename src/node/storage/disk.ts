@@ -4,8 +4,6 @@ import type { Sizes } from "./sizes.ts";
 // The disk interface under the storage layer. `lmdb/system-disk.ts` implements it, and so does the simulator.
 
 export const PAGE_BYTES = 4096;
-/** A commit copies the pages that it changes. A key that is far from the others has a page of its own in about two tables. */
-export const REWRITTEN_KEY_BYTES = 2 * PAGE_BYTES;
 /** A row stored in overflow pages loses this many bytes to the page header. */
 export const PAGE_HEADER_BYTES = 24;
 

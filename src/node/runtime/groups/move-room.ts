@@ -7,13 +7,13 @@ import { LOG_TAIL_BYTES } from "../../../core/base/limits.ts";
 import { addUsage, NO_USAGE, type Usage, type UsageStep } from "../../../core/kv/history/usage.ts";
 import { groupOf, type Move, type ShardMap } from "../../../core/kv/shards/map.ts";
 import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
-import { PAGE_BYTES } from "../../storage/disk.ts";
 import type { Group } from "../group.ts";
 import { mebibytes } from "../space/space.ts";
 
 /** A move leaves this multiple of the reserve, so that writes continue. */
 const KEPT_RESERVES = 1.25;
 const KEY_OVERHEAD_BYTES = 128;
+const ROW_WASTE_BYTES_MAX = 4096;
 /** Shards that did not fit are measured again after this long, since keys may have been deleted. */
 const MEASURED_MS = 60_000;
 
@@ -117,6 +117,9 @@ export function measureRequest({ group, move: { prefix, shards }, from }: Measur
 /** Small rows leave their pages half empty, and a large one may waste most of its last page. The log keeps the last rows too. */
 function storedBytesOf({ keys, bytes }: Usage): number {
   return (
-    bytes + Math.min(bytes, keys * PAGE_BYTES) + keys * KEY_OVERHEAD_BYTES + Math.min(bytes, LOG_TAIL_BYTES)
+    bytes +
+    Math.min(bytes, keys * ROW_WASTE_BYTES_MAX) +
+    keys * KEY_OVERHEAD_BYTES +
+    Math.min(bytes, LOG_TAIL_BYTES)
   );
 }

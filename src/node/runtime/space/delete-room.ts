@@ -49,7 +49,7 @@ export class DeleteRoom {
     return this.#reports().some((report) => this.unreportedBytes(report) > 0);
   }
 
-  get #totalBytes(): number {
+  #totalBytes(): number {
     const { keys, keyBytes } = this.#context.state.deleted;
     return deleteBytes(keys, keyBytes);
   }
@@ -57,7 +57,7 @@ export class DeleteRoom {
   /** Call on followers too: they may take over, and the leader waits for their flushes. */
   tick(): void {
     const { state, clock, self, memberSpace } = this.#context;
-    const [bytes, atMs, marks] = [this.#totalBytes, clock.nowMs(), this.#marks];
+    const [bytes, atMs, marks] = [this.#totalBytes(), clock.nowMs(), this.#marks];
     if (bytes !== marks.at(-1)?.bytes)
       marks.push({ applied: state.applied, keys: state.deleted.keys, bytes, atMs });
     while (marks[1] !== undefined && marks[1].applied <= state.durable && atMs - marks[1].atMs > FLUSHED_MS)
@@ -76,7 +76,7 @@ export class DeleteRoom {
   now(pendingBytes: number): Room {
     return this.#room((report) => {
       const unreportedBytes = this.unreportedBytes(report) + pendingBytes;
-      const borrowedBytes = Math.max(unreportedBytes, this.#totalBytes - this.#repaidBytes + pendingBytes);
+      const borrowedBytes = Math.max(unreportedBytes, this.#totalBytes() - this.#repaidBytes + pendingBytes);
       return Math.max(plainRoom(report, unreportedBytes), allowanceOf(report) - borrowedBytes);
     });
   }
@@ -84,7 +84,7 @@ export class DeleteRoom {
   /** The room to expect once everything is flushed. Unflushed changes are overestimated. */
   settled(): Room {
     const overestimate = PAGE_FACTOR * this.#context.state.space.unflushedBytes;
-    const borrowedBytes = this.#totalBytes - this.#repaidBytes;
+    const borrowedBytes = this.#totalBytes() - this.#repaidBytes;
     return this.#room((report) =>
       Math.max(plainRoom(report, -overestimate), allowanceOf(report) - borrowedBytes),
     );
@@ -99,7 +99,7 @@ export class DeleteRoom {
   unreportedBytes({ flushed }: Pick<SpaceReport, "flushed">): number {
     const { state } = this.#context;
     const { keys, bytes } = this.#marks.findLast(({ applied }) => applied <= flushed) ?? this.#marks[0];
-    return this.#totalBytes - bytes + rewrittenBytes(state.deleted.keys - keys, state);
+    return this.#totalBytes() - bytes + rewrittenBytes(state.deleted.keys - keys, state);
   }
 
   #reports(): readonly SpaceReport[] {

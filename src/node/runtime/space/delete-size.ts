@@ -1,11 +1,15 @@
 // What a delete adds to the disk. The size of its request says nothing about that, so the leader looks at the keys.
 
 import { compareBytes } from "../../../core/base/bytes.ts";
-import { KEY_BYTES_MAX, TXN_DELETED_BYTES_MAX, TXN_KEYS_MAX } from "../../../core/base/limits.ts";
+import {
+  KEY_BYTES_MAX,
+  REWRITTEN_KEY_BYTES,
+  TXN_DELETED_BYTES_MAX,
+  TXN_KEYS_MAX,
+} from "../../../core/base/limits.ts";
 import type { Operation } from "../../../core/kv/command.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import { stepsOf } from "../../../core/kv/operations/txn/txn-steps.ts";
-import { REWRITTEN_KEY_BYTES } from "../../storage/disk.ts";
 import type { State } from "../state/state.ts";
 
 /** A deleted key is stored as a change, a tombstone and a replaced record. Long keys also fill branch pages. */

@@ -1,10 +1,15 @@
 import { assert } from "../../../core/base/assert.ts";
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
-import { FLUSH_ROWS_MAX, KEY_BYTES_MAX, UNTOUCHED_DIVISOR } from "../../../core/base/limits.ts";
+import {
+  FLUSH_ROWS_MAX,
+  KEY_BYTES_MAX,
+  REWRITTEN_KEY_BYTES,
+  UNTOUCHED_DIVISOR,
+} from "../../../core/base/limits.ts";
 import { NO_CHANGES } from "../../../core/kv/memtable/packed-rows.ts";
 import { releaseBlocks } from "../../../core/kv/memtable/spare-blocks.ts";
 import { detached, type GroupDeps } from "../deps.ts";
-import { type Environment, PAGE_BYTES, REWRITTEN_KEY_BYTES } from "../disk.ts";
+import { type Environment, PAGE_BYTES } from "../disk.ts";
 import { formatOf, ROW_TABLES, userKey } from "../format/schema.ts";
 import { type CutChunks, cutChunks, type StreamParts } from "../format/snapshot-chunks.ts";
 import { failStop } from "../lmdb/failed-commits.ts";
@@ -345,7 +350,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     return {
       // A replaced record is stored twice until its flush completes. The flush's own rows and the log need space too.
       copyBytes,
-      trim: { bytes, shrinkingBytes: usableBytes * COPIED_PART_MAX ** 2, mayGrow, changesMax },
+      trim: { bytes, freeingBytes: usableBytes * COPIED_PART_MAX ** 2, mayGrow, changesMax },
       trimProgress: this.#trimProgress,
       isLow: this.#isLow,
     };

@@ -37,7 +37,7 @@ export interface TrimmingFlush {
 export interface TrimSpace {
   readonly bytes: number;
   /** For the values of rows that free more than that. */
-  readonly shrinkingBytes: number;
+  readonly freeingBytes: number;
   /** Whether small values may move even if they then take more space than their row did. */
   readonly mayGrow: boolean;
   /** Each change may rewrite the pages of its key, which takes space until the commit is durable. */
@@ -47,7 +47,7 @@ export interface TrimSpace {
 /** What a row's removal would add to other tables. */
 export interface RowMove {
   readonly bytes: number;
-  readonly effect: "shrinks" | "neutral" | "grows";
+  readonly effect: "frees" | "neutral" | "grows";
 }
 
 /** What one trim tells the next. */
@@ -196,7 +196,7 @@ export class HistoryTrim {
         bytes +=
           event.record === undefined ? 0 : storedBytesMax(event.key.length + event.record.value.length);
     }
-    return { bytes, effect: bytes <= body.length ? "shrinks" : effect };
+    return { bytes, effect: bytes <= body.length ? "frees" : effect };
   }
 
   #pass(key: Uint8Array, body: Uint8Array): void {
@@ -249,8 +249,8 @@ export function trimsMoreThan(stored: PinnedState, compacted: number, changesMax
   return false;
 }
 
-function roomFor({ effect }: RowMove, { bytes, shrinkingBytes, mayGrow }: TrimSpace): number {
-  if (effect === "shrinks") return Math.max(bytes, shrinkingBytes);
+function roomFor({ effect }: RowMove, { bytes, freeingBytes, mayGrow }: TrimSpace): number {
+  if (effect === "frees") return Math.max(bytes, freeingBytes);
   return effect === "neutral" || mayGrow ? bytes : 0;
 }
 

@@ -21,7 +21,7 @@ import { comparable, record } from "../../../framework/storage/storage-fixture.t
 const KEYS = Array.from({ length: 80 }, (_, key) => key);
 const NO_COPIES = {
   copyBytes: 0,
-  trim: { bytes: 2 ** 40, shrinkingBytes: 0, mayGrow: true, changesMax: 2 ** 40 },
+  trim: { bytes: 2 ** 40, freeingBytes: 0, mayGrow: true, changesMax: 2 ** 40 },
   trimProgress: {},
   isLow: false,
 };

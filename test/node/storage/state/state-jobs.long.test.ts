@@ -38,7 +38,7 @@ import {
 
 const AMPLE_SPACE = {
   copyBytes: 2 ** 40,
-  trim: { bytes: 2 ** 40, shrinkingBytes: 0, mayGrow: true, changesMax: 2 ** 40 },
+  trim: { bytes: 2 ** 40, freeingBytes: 0, mayGrow: true, changesMax: 2 ** 40 },
   trimProgress: {},
   isLow: false,
 };
