@@ -48,7 +48,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   admission: { parts: ["base", "kv", "transport", "wire"] },
   health: { parts: ["base", "paxos", "wire"] },
-  calls: { parts: ["base", "kv", "wire"] },
+  calls: { parts: ["base", "kv", "wire"], files: ["src/core/admission/gateway-memory.ts"] },
   storage: {
     layers: ["format", "directory", "lmdb", "log", "snapshots", "state", "offline"],
     parts: ["base", "paxos", "kv", "wire"],
@@ -149,7 +149,11 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   etcd: {
     layers: ["services", "metrics", "server"],
     parts: ["base", "kv", "wire", "calls", "etcd-protocol"],
-    files: ["src/gateway/port/node-port.ts", "src/node/daemon/gateway-messages.ts"],
+    files: [
+      "src/core/admission/gateway-memory.ts",
+      "src/gateway/port/node-port.ts",
+      "src/node/daemon/gateway-messages.ts",
+    ],
     exceptions: {
       "src/gateway/etcd/services/": { parts: [], outside: ["node:crypto", "node:stream"] },
       "src/gateway/etcd/metrics/": { parts: ["http-api"], outside: [] },

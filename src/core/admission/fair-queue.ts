@@ -80,6 +80,7 @@ export class FairQueue<Work extends Job> {
   readonly #handler: JobHandler<Work>;
   readonly #root = new Share<Ticket<Work>>();
   readonly #window = new Window();
+  #waitingBytes = 0;
   #period: Period;
   #sweptMs = Number.NEGATIVE_INFINITY;
   /** The earliest time at which a queued job may need to be rejected. */
@@ -92,6 +93,11 @@ export class FairQueue<Work extends Job> {
     this.#clock = clock;
     this.#handler = handler;
     this.#period = newPeriod(clock.nowMs());
+  }
+
+  /** The size of the queued jobs. */
+  get waitingBytes(): number {
+    return this.#waitingBytes;
   }
 
   /** Whether `run` would start a job. */
@@ -132,6 +138,7 @@ export class FairQueue<Work extends Job> {
     const fill = Math.max(waitingCost / WAITING_COST_MAX, usedPart) * (1 + costAhead / (waitingCost || 1));
     if (fill > 1 || this.#refusesEarly(job, costAhead, nowMs)) return TOO_MUCH;
     share.count(1, cost);
+    this.#waitingBytes += job.bytes;
     share.push(ticket);
     this.#noteDeadline(job, costAhead);
     return ticket;
@@ -148,7 +155,10 @@ export class FairQueue<Work extends Job> {
     const { state, cost, share, cohort } = ticket;
     if (state === "ended") return;
     ticket.state = "ended";
-    if (state === "waiting") return share.count(-1, -cost);
+    if (state === "waiting") {
+      this.#waitingBytes -= ticket.job.bytes;
+      return share.count(-1, -cost);
+    }
     if (cohort === undefined) return assert(share.skipping-- > 0, "an urgent job counts until it ends");
     if (ticket.lightOf !== undefined) assert(ticket.lightOf.light-- > 0, "a light job counts until it ends");
     share.count(-1, 0);
@@ -172,6 +182,7 @@ export class FairQueue<Work extends Job> {
         continue;
       }
       ticket.share.count(0, -ticket.cost);
+      this.#waitingBytes -= ticket.job.bytes;
       this.#start(ticket, nowMs);
       this.#handler.start(ticket.job);
     }

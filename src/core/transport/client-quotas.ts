@@ -3,13 +3,16 @@ import { equalBytes } from "../base/bytes.ts";
 import type { Budget } from "./delivery/memory-budget.ts";
 import { type Keyring, ownerOf, type Remote } from "./handshake/keyring.ts";
 
-/** The share of a pool guaranteed to each principal even when the pool is full. For memory, it exceeds the largest message. */
+/** The share of the links guaranteed to each principal even when the pool is full. */
 export const GUARANTEED_PART = 1 / 32;
+/** The same for memory. It exceeds the largest message. */
+const GUARANTEED_BYTES_PART = 1 / 16;
 /** Guarantees may overcommit a pool by this share. Admin guarantees have no shared limit, so nobody can exhaust them. */
 export const OVERDRAFT_PART = 1 / 4;
 
 interface Pool {
   readonly size: number;
+  readonly guaranteed: number;
   used: number;
 }
 
@@ -26,8 +29,9 @@ export class ClientQuotas {
   readonly #accounts = new Map<string, Resources<Quota>>();
 
   constructor(linksMax: number, bytesMax: number, keyring: Keyring | undefined) {
-    const pool = (size: number): Pool => ({ size, used: 0 });
-    this.#pools = { links: pool(linksMax), sending: pool(bytesMax), receiving: pool(bytesMax) };
+    const pool = (size: number, part: number): Pool => ({ size, guaranteed: part * size, used: 0 });
+    const memory = (): Pool => pool(bytesMax, GUARANTEED_BYTES_PART);
+    this.#pools = { links: pool(linksMax, GUARANTEED_PART), sending: memory(), receiving: memory() };
     this.#keyring = keyring;
   }
 
@@ -83,9 +87,9 @@ class Quota implements Budget {
   }
 
   fits(amount: number): boolean {
-    const { size, used } = this.#pool;
+    const { size, guaranteed, used } = this.#pool;
     if (used + amount <= size) return true;
-    if (this.#used + amount > GUARANTEED_PART * size) return false;
+    if (this.#used + amount > guaranteed) return false;
     return used + amount <= (1 + OVERDRAFT_PART) * size || this.#isAdmin();
   }
 

@@ -47,8 +47,10 @@ import type {
 /** Number of ticks per idle timeout for idle links. Ticking a thousand links every time used about 7% of a core. */
 const SWEEPS_PER_TIMEOUT = 30;
 
-/** Shared link memory per direction, enough for eight full links. */
-export const SHARED_BYTES_MAX = 256 * 1024 * 1024;
+/** The memory of all clients' links, per direction. */
+export const SHARED_BYTES_MAX = 96 * 1024 * 1024;
+/** What the links to members may hold, enough for eight full links. They share most payloads, so they take less memory. */
+const RESERVED_BYTES_MAX = 256 * 1024 * 1024;
 
 /** A locally closed link whose handler has not been notified yet. */
 interface Ending {
@@ -68,7 +70,7 @@ export class Endpoint implements TransportService {
   readonly #quotas: ClientQuotas;
   /** There are few reserved links, and they must not drop messages. Each has its own receive limit. */
   readonly #reserved: LinkKind = {
-    sending: new MemoryBudget(SHARED_BYTES_MAX),
+    sending: new MemoryBudget(RESERVED_BYTES_MAX),
     receiving: new MemoryBudget(Number.POSITIVE_INFINITY),
   };
   /** Closes a reserved link's own socket, or returns any other link to its quota. */

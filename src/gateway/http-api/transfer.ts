@@ -28,7 +28,8 @@ export class Transfer {
     }
     raw.once("close", () => {
       this.endWait();
-      this.memory.close();
+      // The handler must see the disconnect first, or its requests that wait for memory would be sent again.
+      void Promise.resolve().then(() => this.memory.close());
     });
   }
 

@@ -332,8 +332,10 @@ export class CallStream {
     const repeat = (): void => {
       call.stopWaiting = undefined;
       call.reservedBytes = bytes;
-      if (call.options.requester?.isOver && !call.options.changes)
-        this.abandon(call, "the caller disconnected");
+      const { requester } = call.options;
+      // It holds memory now, so it must not queue at the node behind the requests that will wait for that.
+      if (requester !== undefined) requester.begunMs = this.clock.nowMs();
+      if (requester?.isOver) this.abandon(call, "the caller disconnected");
       else this.#send(call);
     };
     call.lastFailure = NO_MEMORY;

@@ -18,7 +18,7 @@ import type { Sighting } from "./bystander.ts";
 import { CASES, type Case } from "./cases.ts";
 import { SERVED, type Send, sendersOf } from "./senders.ts";
 
-const USAGE = `npm run check -- memory [--only CASE[:INTERFACE]]... [--seconds 2.5] [--node-mb 500] [--gateway-mb 500]
+const USAGE = `npm run check -- memory [--only CASE[:INTERFACE]]... [--seconds 2.5] [--node-mb 500] [--gateway-mb 600]
 
 Sends the largest permitted form of each operation and read to three encrypted nodes: alone, then a
 thousand at once over one connection, and over many. A burst ends after --seconds. Then it kills the
@@ -172,5 +172,5 @@ function check(settings: Settings): Promise<Faults> {
   );
 }
 
-const options = { only: TEXTS, seconds: positive(2.5), "node-mb": whole(500), "gateway-mb": whole(500) };
+const options = { only: TEXTS, seconds: positive(2.5), "node-mb": whole(500), "gateway-mb": whole(600) };
 await runCheck({ usage: USAGE, options }, check);

@@ -41,7 +41,7 @@ t.test("one principal may have all links, and each admin still gets its share", 
 t.test("a principal that holds all links and memory does not shut another one out", async (t) => {
   const world = new LossyWorld(1, encrypted(PRINCIPAL, keyring));
   const long = numbered(0, 4 * 2 ** 20 - 2000);
-  const linksMax = Math.ceil(SHARED_BYTES_MAX / long.length);
+  const linksMax = Math.max(1 / GUARANTEED_PART, Math.ceil(SHARED_BYTES_MAX / long.length));
   const [node, heavy, other] = [world.host({ linksMax }), world.host(), world.host()];
   for (let count = 0; count <= linksMax; count++)
     heavy.endpoint.connect(node.address, Uint8Array.of(), world.nowMs);

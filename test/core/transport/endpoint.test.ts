@@ -168,7 +168,7 @@ t.test("unresponsive peers use bounded memory, which is freed when their links a
   };
   const most = fill();
   t.ok(Math.max(...heldBy()) <= 32 * 2 ** 20, "of one link");
-  t.ok(most > 200 * 2 ** 20 && most <= 256 * 2 ** 20, `${most} of all`);
+  t.ok(most > 0.9 * SHARED_BYTES_MAX && most <= SHARED_BYTES_MAX, `${most} of all`);
   const isRid = () => hub.ups.every(({ link }) => hub.endpoint.stats(link) === undefined);
   t.ok(world.runUntil(isRid, 15_000), "nobody answers");
   world.filter = () => true;

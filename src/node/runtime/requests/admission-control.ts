@@ -19,6 +19,8 @@ const REPEATS_MAX = 4;
 
 /** The gateway's request limit. The queue must reject a heavy sender before it is reached. */
 const GATEWAY_CALLS_MAX = 16_384;
+/** The memory of queued requests. One sender may use only half. */
+const WAITING_BYTES_MAX = 96 * 2 ** 20;
 /** Backpressure: while the gateway has this many unread bytes, its answered requests still count as in flight. */
 const UNREAD_BYTES_MAX = 2 ** 20;
 
@@ -93,7 +95,12 @@ export class AdmissionControl {
     if (this.joinFirstAttempt(job)) return false;
     const { origin, command } = job;
     const ofLink = this.#byLink.get(origin.link);
-    const ticket = this.#queue.add(job, nowMs, origin.call && (ofLink?.size ?? 0) / GATEWAY_CALLS_MAX);
+    const callsPart = origin.call === undefined ? 0 : (ofLink?.size ?? 0) / GATEWAY_CALLS_MAX;
+    const ticket = this.#queue.add(
+      job,
+      nowMs,
+      Math.max(callsPart, this.#queue.waitingBytes / WAITING_BYTES_MAX),
+    );
     if ("code" in ticket) {
       this.#refuse(job, ticket);
       return false;

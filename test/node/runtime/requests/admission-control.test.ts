@@ -99,7 +99,14 @@ t.test("a waiting request never starts after its caller or its link has gone", a
 t.test("the gateway's limit of requests counts only the gateway's", async (t) => {
   const { context, admission } = setUp();
   const port = new GatewayPort(context, { time: { offeredMs: 0 }, ask: () => undefined });
-  const head = { timeoutMs: 9000, sender: "web", connection: 1, resultBytesMax: 0, forEtcd: false, pages: NO_PAGES };
+  const head = {
+    timeoutMs: 9000,
+    sender: "web",
+    connection: 1,
+    resultBytesMax: 0,
+    forEtcd: false,
+    pages: NO_PAGES,
+  };
   /** Returns how many of the reads are accepted. */
   const read = (sender: string, count: number): number => {
     const origins = Array.from({ length: count }, (_, id): Origin => {
@@ -116,6 +123,20 @@ t.test("the gateway's limit of requests counts only the gateway's", async (t) =>
   t.equal(read("batch", 20_000), 20_000);
   const accepted = read("web", 16_384);
   t.ok(accepted > 8000 && accepted < 16_384, `${accepted} requests of the gateway are accepted`);
+});
+
+t.test("the queued requests of a sender take about 48 MiB at most, and leave room for another", async (t) => {
+  const { admission } = setUp();
+  const accepted = (sender: string, link: number): number =>
+    Array.from({ length: 200 }, (_, id) => {
+      const request = { kind: "get", id, timeoutMs: 9000, key: text("k"), consistency: STALE } as const;
+      const origin: Origin = { link: link as LinkId, id };
+      const job = { sender, connection: 1, isUrgent: false, cost: 2 ** 20, bytes: 2 ** 20, deadlineMs: 9000 };
+      admission.enter({ ...job, origin, request, command: undefined, author: undefined }, 0);
+      return origin;
+    }).filter(({ onReplied }) => onReplied !== undefined).length;
+  t.equal(accepted("batch", 1), 50, "one has started, and the last one reaches the limit");
+  t.ok(accepted("web", 2) > 10);
 });
 
 t.test("the wait of a request is guessed from the last answers and the work ahead of it", async (t) => {

@@ -22,6 +22,8 @@ import { WatchPage } from "./watch-page.ts";
 export const WATCHES_MAX = 65_536;
 /** Polls pause while the gateway has this many unread bytes. One large change can trigger thousands of them. */
 const UNREAD_BEFORE_POLL_BYTES_MAX = 4 * 2 ** 20;
+/** All polls pause once an iteration has answered with this much, so that they cannot block the node for seconds. */
+const ITERATION_BYTES_MAX = 8 * 2 ** 20;
 
 interface Watch extends LateWatch {
   readonly origin: Origin;
@@ -62,6 +64,8 @@ export class Watches {
   readonly #summaries: RowSummaries;
   /** The compacted revision at the last `run`. */
   #compacted = 0;
+  /** The values that were sent since `run` began. */
+  #sentBytes = 0;
   /** No watch times out before this. */
   #nextDeadlineMs = Number.POSITIVE_INFINITY;
 
@@ -116,10 +120,12 @@ export class Watches {
 
   /** Call at the end of an iteration. Notifies live watches and advances the others. Returns true if some are still behind. */
   run(nowMs: number): boolean {
+    this.#sentBytes = 0;
     this.#tellLive();
     this.#answerOvertaken();
     const waiting = this.isCatchingUp ? this.#catchUp(nowMs) : 0;
-    return this.#behind.size + this.#crossing.size > waiting || this.#toldPart > 0;
+    const blocked = this.#sentBytes > ITERATION_BYTES_MAX ? 0 : waiting;
+    return this.#behind.size + this.#crossing.size > blocked || this.#toldPart > 0;
   }
 
   /** Whether a watch still has old events to receive, possibly once the gateway has read its earlier ones. */
@@ -137,7 +143,7 @@ export class Watches {
     for (const watch of [...this.#behind, ...this.#crossing]) {
       // A non-blocking poll expires immediately. Replying before it has run would wrongly report no changes.
       if (watch.request.waitMs === 0 || !this.#isDue(watch, nowMs)) continue;
-      if (hasAdvanced(watch) || this.#awaitsGateway(watch)) this.#answer(watch);
+      if (hasAdvanced(watch) || this.#mustWait(watch)) this.#answer(watch);
     }
   }
 
@@ -258,7 +264,7 @@ export class Watches {
     for (const watch of this.#live) if (watch.request.from <= forgotten) this.#answerLive(watch, this.#told);
   }
 
-  /** Returns how many watches wait for the gateway. */
+  /** Returns how many watches must wait. */
   #catchUp(nowMs: number): number {
     const { state, bounds } = this.#context;
     const waiting = this.#serve(this.#crossing, new WorkBudget(bounds.workPerWatch), nowMs);
@@ -267,19 +273,20 @@ export class Watches {
     return waiting + this.#serve(this.#behind, budget, nowMs);
   }
 
-  /** Advances the first watches of a queue, until the budget is spent. Returns how many wait for the gateway. */
+  /** Advances the first watches of a queue, until the budget is spent. Returns how many must wait. */
   #serve(queue: ReadonlySet<Watch>, budget: WorkBudget, nowMs: number): number {
     let waiting = 0;
     for (const watch of queue) {
       if (budget.isSpent) break;
-      if (this.#awaitsGateway(watch)) waiting++;
+      if (this.#mustWait(watch)) waiting++;
       else budget.spend(this.#leadOn(watch, nowMs));
     }
     return waiting;
   }
 
-  /** Non-blocking watches have passed admission control, and the gateway has only a few streaming ones. */
-  #awaitsGateway({ origin, request }: Watch): boolean {
+  /** The gateway's non-blocking watches have passed admission control, and it has only a few streaming ones. */
+  #mustWait({ origin, request }: Watch): boolean {
+    if (this.#sentBytes > ITERATION_BYTES_MAX && !request.inParts) return true;
     if (origin.call === undefined || request.waitMs === 0 || request.inParts) return false;
     return (this.#context.gatewayStream?.unsentBytes ?? 0) > UNREAD_BEFORE_POLL_BYTES_MAX;
   }
@@ -323,6 +330,8 @@ export class Watches {
 
   #sendPage({ origin, request }: Watch, body: AnswerOf<"events">): void {
     const { state, replies } = this.#context;
+    for (const { record, previous } of body.events)
+      this.#sentBytes += (record?.value.length ?? 0) + (previous?.value.length ?? 0);
     replies.answer(
       origin,
       state.machine.mayHaveClearedSince(request.from) ? { ...body, midDelete: true } : body,
@@ -372,8 +381,7 @@ export class Watches {
     const body = page.answer();
     if (body.events.length > 0) {
       // The watch restarts instead of keeping its page, which saves memory when there are many.
-      const isPutOff =
-        this.#awaitsGateway(watch) && !this.add(origin, request, watch.deadlineMs - request.waitMs);
+      const isPutOff = this.#mustWait(watch) && !this.add(origin, request, watch.deadlineMs - request.waitMs);
       return isPutOff ? undefined : this.#sendPage(watch, body);
     }
     if (page.revision <= forgotten) return replies.refuse(origin, compacted(page.revision, forgotten + 1));

@@ -95,6 +95,18 @@ function one(key: string) {
   return { start: text(key), end: text(`${key}\0`) };
 }
 
+t.test("a large change reaches its watches over several iterations", async (t) => {
+  const bench = new Bench();
+  const ids = Array.from({ length: 100 }, () => bench.watch(one("a")).id);
+  bench.hub.run(0);
+  bench.log.change("a");
+  Object.assign(bench.log.all[0]?.record ?? {}, { value: new Uint8Array(2 ** 20) });
+  t.ok(bench.hub.run(1), "more are due");
+  t.ok(bench.answers.size < 10);
+  while (bench.hub.run(1));
+  t.same(new Set(ids.map((id) => bench.told(id))), new Set(["a@1 >2"]));
+});
+
 t.test("each watch gets only the changes in its range", async (t) => {
   const bench = new Bench();
   const key = bench.watch(one("a/1"));
