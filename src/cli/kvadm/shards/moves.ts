@@ -92,7 +92,7 @@ export function refuseUndone(before: ShardMap, planned: ShardMap, settled: Shard
   });
   if (isUndone)
     throw unsafe(
-      "some shards have not moved, because their move was canceled or reversed, by another command or for lack of disk space: see kvadm shard ls",
+      "some shards have not moved, because another command canceled or reversed their move, or a disk ran out of space: see kvadm shard ls",
     );
 }
 
