@@ -1,6 +1,6 @@
 import { SLOT_KEYS_MAX, TXN_BYTES_MAX } from "../base/limits.ts";
 import { admissionOf, type Command, type Operation, slotBytesOf, workInKeys } from "../kv/command.ts";
-import { COPIES, type SizeOf } from "../kv/operations/value-cost.ts";
+import { COPIES, type SizeOf, sizesUpTo } from "../kv/operations/value-cost.ts";
 import type { CallHead } from "../wire/port-codec.ts";
 import type { Reply } from "../wire/reply-messages.ts";
 import type { Request } from "../wire/request-messages.ts";
@@ -43,7 +43,7 @@ export function costOf(request: Request, operation: Operation | undefined): numb
 
 /** What the stored values add to the cost of a write that names their keys. It is at most that of the largest request. */
 export function storedCostOf(command: Command, sizeOf: SizeOf): number {
-  const bytes = slotBytesOf(command, sizeOf) - slotBytesOf(command, () => 0);
+  const bytes = slotBytesOf(command, sizesUpTo(2 * TXN_BYTES_MAX, sizeOf)) - slotBytesOf(command, () => 0);
   // An append then costs as much as a put of the whole value.
   return Math.min(TXN_BYTES_MAX, Math.floor(bytes / (COPIES.read + COPIES.written)));
 }

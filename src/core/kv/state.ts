@@ -187,7 +187,7 @@ export interface ChangeReader {
    */
   knownHeads?(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<ListedHead>;
   knownRecords?(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<KeyRecord>;
-  /** The size of a key's value, or slightly more. It neither copies nor verifies a large one. */
+  /** The size of a key's value, or slightly more. It does not allocate or verify the value. */
   valueBytes?(key: Uint8Array): number;
   /** Counts the first keys of an interval on disk, without reading them. */
   countStored?(interval: KeyInterval, keysMax: number): StoredCount | undefined;

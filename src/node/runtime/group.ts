@@ -3,6 +3,7 @@ import { failure } from "../../core/base/errors.ts";
 import { type GroupId, NOBODY, type NodeId, ROOT_GROUP, type Slot } from "../../core/base/ids.ts";
 import { HEARTBEAT_MS } from "../../core/base/limits.ts";
 import type { Effects, Input, Write } from "../../core/paxos/effects.ts";
+import { isWorse } from "../../core/paxos/fitness.ts";
 import { RESPONSIVE_MS } from "../../core/paxos/leader/failure-detector.ts";
 import type { Received } from "../../core/wire/members/received.ts";
 import { Applier } from "./applier.ts";
@@ -193,8 +194,10 @@ export class Group {
     if (message.kind === "heartbeat-ack") {
       this.#ackedMs.set(from, this.consensus.clock.nowMs());
       this.context.memberSpace.onReport(from, space);
+      // A member that stores nothing also drops no results, and its level would stay forever.
+      if (resultsLevel && !isWorse(message.progress.fitness ?? "fit", "critical"))
+        this.context.resultLevels.hear(from, resultsLevel, this.context.clock.nowMs());
     }
-    if (resultsLevel) this.context.resultLevels.hear(from, resultsLevel, this.context.clock.nowMs());
     if ("progress" in message) this.writes.voteSharing.onProgress(from, message.progress);
     // A leader of an earlier ballot may be ahead of its successor's time.
     if (message.kind === "heartbeat" && message.ballot >= this.consensus.view.promised)

@@ -7,6 +7,8 @@ import type { Queries } from "../requests/queries.ts";
 export interface RootTime {
   readonly time: ClusterClock;
   readonly reads: Pick<Queries, "ageMs">;
+  /** When this node last followed that clock as well as any node could. Kept for all groups, because quiescent ones have no ticks. */
+  readonly followed: { readonly atMs: number };
 }
 
 /**
@@ -23,10 +25,12 @@ export class BorrowedClock implements GroupClock {
   readonly #home: ClusterClock;
   readonly #clock: Clock;
   readonly #rootReads: Pick<Queries, "ageMs">;
+  readonly #followed: RootTime["followed"];
   #ballot: Ballot | undefined;
   #unconfirmedSinceMs: number | undefined;
 
-  constructor({ time, reads }: RootTime, clock: Clock) {
+  constructor({ time, reads, followed }: RootTime, clock: Clock) {
+    this.#followed = followed;
     this.#home = time;
     this.#rootReads = reads;
     this.#clock = clock;
@@ -44,10 +48,18 @@ export class BorrowedClock implements GroupClock {
     return this.#ballot !== undefined;
   }
 
-  /** The one rule for whether this node can serve as the leader. One that cannot gives way (`HostedGroup`). */
+  /** Whether this node can serve as the leader. One that cannot gives way after a while. */
   get canStamp(): boolean {
     return (
       this.isLeading && this.#home.isCurrent && this.#home.isLogged && this.unconfirmedSinceMs === undefined
+    );
+  }
+
+  /** For how long `canStamp` has been false for a reason that another member may not have. */
+  get unableMs(): number {
+    if (!this.isLeading || this.canStamp) return 0;
+    return (
+      this.#clock.nowMs() - Math.min(this.#followed.atMs, this.unconfirmedSinceMs ?? Number.POSITIVE_INFINITY)
     );
   }
 

@@ -67,6 +67,7 @@ export class Groups {
   #spread: { readonly groups: ShardMap["groups"]; readonly alive: string } | undefined;
   /** The cluster time at which this node first saw each lost group of the map as lost. */
   #lostSinceMs: ReadonlyMap<GroupId, number> = new Map();
+  readonly #followedRoot: { atMs: number };
   #confirmedMs = Number.NEGATIVE_INFINITY;
   #tickedMs = Number.NEGATIVE_INFINITY;
   #diskTickedMs = Number.NEGATIVE_INFINITY;
@@ -82,6 +83,7 @@ export class Groups {
     this.#time = time;
     this.#context = context;
     this.#commands = new OwnRequests(context.random);
+    this.#followedRoot = { atMs: context.clock.nowMs() };
     this.#chosenAtStart = home.consensus.view.chosen;
     for (const id of context.storage.groups) this.#open(id);
     context.space.watch(() =>
@@ -244,6 +246,8 @@ export class Groups {
       if (this.map.groups !== this.#followed) this.#followMap();
     }
     if (this.map.groups.length > 0) this.#confirmHome(nowMs);
+    // If only a read proves that the copy is current, no node has a newer stamp.
+    if (this.#hosted.size === 0 || (this.isCurrent && this.#time.isLogged)) this.#followedRoot.atMs = nowMs;
     if (this.#hosted.size === 0 || nowMs - this.#tickedMs < GROUP_TICK_MS) return;
     this.#tickedMs = nowMs;
     this.#spreadLeaders();
@@ -377,7 +381,14 @@ export class Groups {
 
   #open(id: GroupId): void {
     assert(!this.#hosted.has(id) && id !== this.#leaving?.group.id, "a group has one replica at a node");
-    this.#hosted.set(id, new HostedGroup(this.#context, id, { time: this.#time, reads: this.home.queries }));
+    this.#hosted.set(
+      id,
+      new HostedGroup(this.#context, id, {
+        time: this.#time,
+        reads: this.home.queries,
+        followed: this.#followedRoot,
+      }),
+    );
     this.#spread &&= { ...this.#spread, groups: [] };
     this.touch(id);
   }

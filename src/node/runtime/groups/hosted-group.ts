@@ -28,15 +28,12 @@ export class HostedGroup {
   readonly #clock: Clock;
 
   #activeMs: number;
-  /** The last tick at which this node was not a leader that cannot serve. */
-  #ableMs: number;
   #balance = new LeaderBalance();
 
   constructor(context: NodeContext, id: GroupId, root: RootTime) {
     const { options, storage, crypto, clock, bounds } = context;
     this.#clock = clock;
     this.#activeMs = clock.nowMs();
-    this.#ableMs = this.#activeMs;
 
     const consensus = new Consensus(id, context, options);
     const state = new State(id, { storage, crypto, bounds, log: consensus }, consensus.view.chosen);
@@ -93,12 +90,11 @@ export class HostedGroup {
       return this.group.consensus.clock.pause();
     }
     group.tick();
-    if (!this.time.isLeading || this.time.canStamp) this.#ableMs = nowMs;
     if (!group.consensus.view.serving) return;
     const { placement } = group;
     if (this.#balance.isReady(nowMs) && this.#balanceInMs() === 0)
       placement.handOver(this.preferredLeader, "preferred");
-    else if (nowMs - this.#ableMs >= UNABLE_MS && placement.attemptAgeMs >= GIVE_WAY_MS) this.#giveWay();
+    else if (this.time.unableMs >= UNABLE_MS && placement.attemptAgeMs >= GIVE_WAY_MS) this.#giveWay();
     else return;
     this.#activeMs = nowMs;
   }

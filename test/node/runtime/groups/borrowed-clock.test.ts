@@ -14,7 +14,7 @@ t.test(
     const machine = { timeMs: 5000, stampBallot: old };
     const reads = { ageMs: 1 };
     const root = new ClusterClock(clock, { machine } as never);
-    const time = new BorrowedClock({ time: root, reads }, clock);
+    const time = new BorrowedClock({ time: root, reads, followed: { atMs: 0 } }, clock);
     root.hear(5000, old);
     time.lead(old);
     t.notOk(time.canStamp, "the last read is older than its leadership");

@@ -41,6 +41,7 @@ t.test("a group's leader gives way if its copy of the root group is outdated", a
   await awaitOrder(cluster);
   t.equal(node(1).groups[1]?.isLeading, true);
   Object.defineProperty(node(1).groups[0]?.time, "isCurrent", { value: false });
+  Object.defineProperty(node(1).groups[0]?.queries, "ageMs", { value: undefined });
   await cluster.runFor(2_000);
   await t.resolves(ended(client.put("p/{1}", "v", { timeoutMs: 10_000 })));
   t.equal(node(1).groups[1]?.isLeading, false);

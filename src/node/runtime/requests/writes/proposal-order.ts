@@ -15,7 +15,9 @@ import { isUnrestricted } from "../../../../core/kv/access/principal.ts";
 import { AUDIT_NOTES } from "../../../../core/kv/audit/entry.ts";
 import { installationAct } from "../../../../core/kv/audit/withdrawals.ts";
 import { changedKeysMax, type Operation } from "../../../../core/kv/command.ts";
+import { boundClient } from "../../../../core/kv/exactly-once/bindings.ts";
 import { LEASE_SENDER } from "../../../../core/kv/history/authors.ts";
+import { textBytes } from "../../../../core/kv/key-text.ts";
 import type { NodeKeys } from "../../access/node-keys.ts";
 import type { Stamp } from "../../cluster-clock.ts";
 import type { GroupContext } from "../../group-context.ts";
@@ -176,6 +178,11 @@ export class ProposalOrder {
     const { machine, sizeOf } = this.#context.state;
     const { batch: taken, oversized } = this.#proposals.takeBatch(sizeOf);
     if (oversized !== undefined) {
+      // Its first attempt may have made the values larger. A retry only fetches the result.
+      const { command, principal = "" } = oversized;
+      const client = boundClient(command.identity.client, textBytes(principal));
+      if (machine.executed.has(client, command.identity.sequence))
+        return { admitted: [withOwnLeases(oversized, machine)] };
       this.#refuse(oversized, OVERSIZED);
       return this.#queued();
     }

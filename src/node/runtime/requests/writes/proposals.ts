@@ -7,7 +7,7 @@ import { SLOT_BYTES_MAX, SLOT_KEYS_MAX, VALUE_BYTES_MAX } from "../../../../core
 import { SerialMap } from "../../../../core/base/serial-map.ts";
 import type { Batch, Operation } from "../../../../core/kv/command.ts";
 import { slotBytesOf, workInKeys } from "../../../../core/kv/command.ts";
-import type { SizeOf } from "../../../../core/kv/operations/value-cost.ts";
+import { type SizeOf, sizesUpTo } from "../../../../core/kv/operations/value-cost.ts";
 import type { Value } from "../../../../core/paxos/value.ts";
 import type { Origin } from "../../replies.ts";
 import type { EncodedCommand } from "./encoded-command.ts";
@@ -121,7 +121,7 @@ export class Proposals {
     while (end < this.#queue.length && !batchCommands.isReachedBy(end - this.#head)) {
       const next = this.#queue[end] as Admitted;
       keys += workInKeys(next.command.operation);
-      memory += slotBytesOf(next.command, sizeOf);
+      memory += slotBytesOf(next.command, sizesUpTo(SLOT_BYTES_MAX, sizeOf));
       if (end === this.#head && memory > SLOT_BYTES_MAX)
         return unapplied > 0 ? { batch: [] } : { batch: [], oversized: this.#take(end + 1)[0] as Admitted };
       const isFull =

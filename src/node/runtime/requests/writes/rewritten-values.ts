@@ -1,6 +1,7 @@
-import { VALUE_BYTES_MAX } from "../../../../core/base/limits.ts";
+import { SLOT_BYTES_MAX, VALUE_BYTES_MAX } from "../../../../core/base/limits.ts";
 import { type Operation, rewritesOf } from "../../../../core/kv/command.ts";
 import { keyText } from "../../../../core/kv/key-text.ts";
+import { COPIES, sizesUpTo } from "../../../../core/kv/operations/value-cost.ts";
 import type { GroupContext } from "../../group-context.ts";
 
 type Context = Pick<GroupContext, "state" | "proposals">;
@@ -23,13 +24,14 @@ export class RewrittenValues {
    * the state, and a command goes to the log too. Call it before the command is queued.
    */
   extraBytesOf(operation: Operation): number {
+    const sizeOf = sizesUpTo(SLOT_BYTES_MAX / COPIES.written, this.#context.state.sizeOf);
     let bytes = 0;
     for (const { key, addedBytes } of rewritesOf(operation)) {
       this.#addedBytes ??= this.#pendingAdditions();
       const text = keyText(key);
       const added = this.#addedBytes.get(text) ?? 0;
       this.#addedBytes.set(text, added + addedBytes);
-      bytes += Math.min(VALUE_BYTES_MAX, this.#context.state.sizeOf(key) + added);
+      bytes += Math.min(VALUE_BYTES_MAX, sizeOf(key) + added);
     }
     return Math.ceil(bytes / 2);
   }

@@ -183,7 +183,9 @@ export class Writes {
     // A repeated request adds nothing, and needs its answer.
     if (operation.kind !== "principal-create" || principals.get(operation.id) !== undefined) return 0;
     const pending = this.#proposals.pending.filter(
-      (other) => other.kind === operation.kind || (other.kind === "change-access" && addsRow(other.change)),
+      (other) =>
+        (other.kind === operation.kind && other.id !== operation.id) ||
+        (other.kind === "change-access" && addsRow(other.change)),
     );
     return principals.used + pending.length;
   }

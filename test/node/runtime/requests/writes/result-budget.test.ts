@@ -154,6 +154,19 @@ t.test("a member of several groups decides for their leaders, and still serves o
   });
 });
 
+t.test("a member that has stopped applying does not keep writes refused", async (t) => {
+  const { cluster, follower, connect, alarms, fill, play } = await startCluster();
+  await play(async () => {
+    const heavy = connect();
+    const write = () => heavy.put("a", "x".repeat(3_900), { ...keyed(20_000), previous: true });
+    await fill(write);
+    follower.storage.fill(0);
+    await cluster.host.sleep(130_000);
+    await write();
+    t.same(alarms(), []);
+  });
+});
+
 t.test("shard moves, which copy all results, wait for room instead of taking that of clients", async (t) => {
   const cluster = new KeyedCluster({ resultsBytesMax: 2_000_000 }, { isPlain: true });
   const { admin } = cluster;

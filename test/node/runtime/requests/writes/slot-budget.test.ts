@@ -3,6 +3,7 @@ import { SLOT_BYTES_MAX, VALUE_BYTES_MAX } from "../../../../../src/core/base/li
 import { Machine } from "../../../../../src/core/kv/machine.ts";
 import { resultBytes } from "../../../../../src/core/kv/result-memory.ts";
 import { override, restoreOverrides } from "../../../../framework/override.ts";
+import { KeyedCluster } from "../../../../framework/simulation/keyed-cluster.ts";
 import { failureOf } from "../../../../framework/simulation/slow-cluster.ts";
 import { virtualCluster } from "../../../../framework/simulation/virtual-cluster.ts";
 
@@ -35,6 +36,20 @@ t.test("a thousand appends to small values fit, even behind large writes", async
   const all = [client.put("other", LARGE), client.txn({ do: appends }), client.txn({ do: appends })];
   await ended(Promise.all(all));
   t.equal(await ended(client.getText("small/999")), "xx");
+});
+
+t.test("a retry gets its result, although the first attempt has made the request too large", async (t) => {
+  const cluster = new KeyedCluster({}, { isPlain: true });
+  const [client, ended] = [cluster.admin, cluster.ended.bind(cluster)];
+  t.teardown(() => client.close());
+  await ended(client.put("log", new Uint8Array(2 ** 20)));
+  const append = { modify: "log", op: "append", argument: "x".repeat(100_000) } as const;
+  const skipped = { txn: { if: [{ key: "log", exists: false }], do: [{ ...append, argument: "x" }] } };
+  const options = { identity: { client: new Uint8Array(16), sequence: 1, repeatableMs: 60_000 } };
+  const txn = { do: [append, ...Array(22).fill(skipped)] };
+  await ended(client.txn(txn, options));
+  t.match(await ended(client.txn(txn, options)), { repeated: true });
+  t.match(await ended(failureOf(client.txn(txn))), { code: "too_large" });
 });
 
 t.test("a value that is still being written counts with its new size", async (t) => {
