@@ -82,7 +82,7 @@ export class SpaceTrial {
 
   /** Does what the errors advise. The newest keys go first, so compaction finds current values before the deleted ones. */
   async #freeSpace(): Promise<void> {
-    const { client, ended, leader } = this.#world;
+    const { members, client, ended, leader } = this.#world;
     const keyCount = (): number => leader().status()?.keys ?? 0;
     for (let round = 0; round < ROUNDS_MAX && keyCount() > 0; round++) {
       for (let limit = keyCount(); limit >= 1; limit = Math.floor(limit / 2))
@@ -91,6 +91,10 @@ export class SpaceTrial {
       await ended(failureOf(client.compact(leader().status()?.revision ?? 0, CALL)));
       await this.#wait(FLUSHED_MS);
     }
+    // As `kvadm compact --history now` does. The last keys may have expired since the last round.
+    await ended(client.compact(leader().status()?.revision ?? 0, CALL));
+    await ended(Promise.all(members.map(({ address }) => client.operator.shrink(address))));
+    await this.#wait(FLUSHED_MS);
     const failure = await ended(failureOf(client.put("again", "", CALL)));
     demand(
       keyCount() <= 1 && failure === undefined,
