@@ -1,3 +1,4 @@
+import { keyAfter } from "../../core/base/bytes.ts";
 import { hasCode, KvdError } from "../../core/base/errors.ts";
 import type { GroupId } from "../../core/base/ids.ts";
 import { SLOT_KEYS_MAX } from "../../core/base/limits.ts";
@@ -84,14 +85,14 @@ export class SpreadDelete {
   ): Promise<{ count: number; nextKey?: Uint8Array }> {
     const options = { ...this.#deadline.request, start, ...(end && { end }), keysOnly: true };
     // The pages need not show one state, and a shard move must not stop the delete.
-    for (let count = 0, after: Uint8Array | undefined; ; ) {
-      const page = await rangePage(this.#caller, { ...options, ...(after && { after }) });
+    for (let count = 0, from = start; ; ) {
+      const page = await rangePage(this.#caller, { ...options, start: from });
       this.#last = page;
       const next = page.items[limit - count];
       if (next !== undefined) return { count: limit, nextKey: next.key };
       count += page.items.length;
       if (!page.more) return { count };
-      after = page.items.at(-1)?.key;
+      from = keyAfter(page.items.at(-1)?.key ?? from);
     }
   }
 
