@@ -132,6 +132,7 @@ export class Account {
   /** What the pools count for this account. */
   #responseBytes = 0;
   #requestBytes = 0;
+  #keptBytes = 0;
   #state: "open" | "behind" | "closed" = "open";
 
   constructor(memory: GatewayMemory, terms: AccountTerms) {
@@ -189,9 +190,14 @@ export class Account {
     if (encodedBytes > this.heldBytes) this.#hold(encodedBytes);
   }
 
+  /** What it holds now stays until it closes. */
+  keep(): void {
+    this.#keptBytes = this.heldBytes;
+  }
+
   /** Frees an answer, or all of them. */
   release(bytes = Number.POSITIVE_INFINITY): void {
-    this.#hold(Math.max(0, this.heldBytes - this.#terms.copies * bytes));
+    this.#hold(Math.max(this.#keptBytes, this.heldBytes - this.#terms.copies * bytes));
   }
 
   /** Takes the bytes once they fit or the account closes, unless the result is called first. */
@@ -256,10 +262,7 @@ export class Account {
     const memory = this.#memory;
     if (this.#state === "closed" || memory.longest === this) return true;
     if (this.#state === "behind" && next > SMALL_BYTES) return false;
-    // The pages of a stream differ in size, and it still holds the previous one.
-    const growthBytes = this.isStream && this.isLarge ? RESERVE_BYTES / 2 : 0;
-    if (memory.responses.hasRoom(this.#currentSender(), next > SMALL_BYTES ? growthBytes : RESERVE_BYTES))
-      return true;
+    if (memory.responses.hasRoom(this.#currentSender(), next > SMALL_BYTES ? 0 : RESERVE_BYTES)) return true;
     if (this.isStream || !this.isLarge || memory.longest !== undefined) return false;
     memory.longest = this;
     return true;

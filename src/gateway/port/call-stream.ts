@@ -169,6 +169,8 @@ export class CallStream {
     };
     this.#reopen(call);
     if (this.#isClosed) this.#fail(call, NODE_ENDED);
+    // Its account is closed, so nothing would count the answer.
+    else if (options.requester?.isOver && !options.changes) this.abandon(call, "the caller disconnected");
     // A write needs cluster time, which comes with the welcome.
     else if (this.time.isKnown) this.#send(call);
     this.#sweepBy(options.giveUpMs);
@@ -188,10 +190,9 @@ export class CallStream {
     const { requester, pages, memory } = options;
     const nowMs = this.clock.nowMs();
     const timeoutMs = Math.max(1, Math.ceil(options.giveUpMs - nowMs));
-    const asked = options.request(call.id, timeoutMs);
-    // A stream holds its last page until the next one, so it must not wait for changes while that page is large.
-    const request =
-      asked.kind === "watch" && memory?.isStream && memory.isLarge ? { ...asked, waitMs: 0 } : asked;
+    const request = options.request(call.id, timeoutMs);
+    // A stream asks for more once it is done with its previous page.
+    if (memory?.isStream && call.reservedBytes === 0) memory.release();
     const bytes = request.kind === "mutate" ? request.command.length : 0;
     if (!isDue && this.#longWrites.keepsBack(call, bytes)) {
       call.lastFailure = FULL;
@@ -313,6 +314,9 @@ export class CallStream {
         return false;
       }
       memory.charge(bytes, reservedBytes);
+    } else if ((options.pages ?? NO_PAGES) !== NO_PAGES) {
+      // The caller has the pages that came before this small answer, and would get them again after a repeat.
+      memory.charge(bytes);
     } else if (memory.wouldExceed(bytes - reservedBytes)) {
       this.#fail(call, TOO_LONG);
       return false;

@@ -1,7 +1,12 @@
 // The gateway's memory, with a real node in virtual time.
 import { PassThrough } from "node:stream";
 import t from "tap";
-import { Account, GatewayMemory, RESPONSE_BYTES_MAX } from "../../../src/core/admission/gateway-memory.ts";
+import {
+  Account,
+  GatewayMemory,
+  RESPONSE_BYTES_MAX,
+  SENDER_PART,
+} from "../../../src/core/admission/gateway-memory.ts";
 import { txn } from "../../../src/gateway/etcd/services/txn.ts";
 import { watchService } from "../../../src/gateway/etcd/services/watch-service.ts";
 import { encode } from "../../../src/system/etcd-protocol/codec.ts";
@@ -85,6 +90,51 @@ t.test("an etcd transaction whose first page has no room still gives each step i
   const response = await afterRelease(txn(sent("TxnRequest", { success }), call()));
   const lengths = sent("TxnResponse", response).responses.map((one) => one.responsePut?.prevKv?.value.length);
   t.same(lengths, [VALUE.length, 1]);
+});
+
+t.test(
+  "a read-only etcd transaction gets each page once, although its last answer has no room",
+  async (t) => {
+    const { api, shared, open, call } = await withFullMemory(t);
+    await api.wait(api.client.put("medium", VALUE.slice(0, 10_000)));
+    // The first page uses up the reserve. The account is too small to leave the pool.
+    const reserve = open();
+    reserve.charge((32 * 2 ** 20 - RESPONSE_BYTES_MAX * (1 - SENDER_PART)) / 4 - 1_000);
+    const success = ["medium", "small"].map((key) => ({ requestRange: { key: bytes(key) } }));
+    const response = txn(sent("TxnRequest", { success }), call());
+    await api.cluster.runFor(500);
+    t.ok(shared.hasWaiters);
+    reserve.close();
+    const { responses } = sent("TxnResponse", await api.wait(response));
+    t.same(
+      responses.map((one) => `${one.responseRange?.kvs.map(({ key }) => Buffer.from(key))}`),
+      ["medium", "small"],
+    );
+  },
+);
+
+t.test("a caller that has gone reads no more, but its writes go on", async (t) => {
+  const api = await SimulatedEtcdApi.with(t, "a=1");
+  const port = api.gateway.port.with({ requester: { sender: "", connection: {}, isOver: true } });
+  await t.rejects(api.wait(port.read({ kind: "get", key: bytes("a") })), /the caller disconnected/);
+  await api.wait(
+    txn(sent("TxnRequest", { success: [{ requestPut: { key: bytes("b") } }] }), { ...api.call(), port }),
+  );
+  t.same(await api.contents(), ["a=1", "b="]);
+});
+
+t.test("a stream that waits for changes holds no memory", async (t) => {
+  const api = await SimulatedEtcdApi.with(t, `a=${VALUE.slice(0, 10_000)}`);
+  const memory = new Account(new GatewayMemory(), { sender: "", copies: 4 });
+  memory.isStream = true;
+  const watch = api.gateway.client.onBehalfOf({ memory }).watch({ key: "a", from: 2 });
+  t.teardown(() => watch.close());
+  const events = watch[Symbol.asyncIterator]();
+  await api.wait(events.next());
+  t.ok(memory.heldBytes > 40_000, "the page counts while it is read");
+  void events.next();
+  await api.cluster.runFor(100);
+  t.equal(memory.heldBytes, 0);
 });
 
 t.test("an etcd watch waits before it copies a large change", async (t) => {

@@ -44,7 +44,11 @@ export async function* rangeParts(
     throw unsupported("custom sort orders");
   if (isFiltered(request)) throw unsupported("revision filters");
   // etcd accepts a target without an order, and sorts by it.
-  if (!isInKeyOrder(request) || request.countOnly) return yield* partsOf(await range(request, call, lists));
+  if (!isInKeyOrder(request) || request.countOnly) {
+    const selection = await range(request, call, lists);
+    call.memory.keep();
+    return yield* partsOf(selection);
+  }
   const { view, revision } = await open(request, call, lists, PART_BYTES);
   let encoded: Uint8Array[] = [];
   for await (const { kvs } of view.pages({ ...readingOf(request), bytesMax: PART_BYTES })) {
