@@ -193,6 +193,7 @@ export class HttpServer {
         // The client disconnected while queued, so skip the request.
         if (request.socket.destroyed) reply.hijack();
       },
+      preParsing: (request, _reply, _body, done) => done(null, this.#gate.bodyOf(request)),
       handler: async (request, reply) => {
         const { client, crypto, timers, clock } = this.#services;
         const principal = this.#principals.get(request) as Principal;

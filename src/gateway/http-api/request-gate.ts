@@ -1,5 +1,7 @@
+import { Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Client } from "../../client/client.ts";
+import { PIECE_BYTES } from "../../core/admission/gateway-memory.ts";
 import type { Intake } from "../../core/admission/intake.ts";
 import type { Upload } from "../../core/admission/uploads.ts";
 import { present } from "../../core/base/assert.ts";
@@ -48,10 +50,17 @@ export class RequestGate {
     const { intake, timers } = this.#services;
     const transfer = new Transfer(reply, sender, intake.memory, timers);
     this.#transferOf.set(request, transfer);
-    if (!isRead || bytes === 0) return;
-    const isChunked = request.headers["transfer-encoding"] !== undefined;
-    if (!transfer.memory.receive(isChunked ? (route.bodyBytesMax ?? 0) : bytes)) throw new KvdError(TOO_MUCH);
+    if (!isRead || bytes === 0 || isChunked(request)) return;
+    if (!transfer.memory.receive(bytes)) throw new KvdError(TOO_MUCH);
     transfer.awaitClient(bytes);
+  }
+
+  /** The body of a request that has entered. A chunked one has no declared size, so it counts as it arrives. */
+  bodyOf(request: FastifyRequest): Readable {
+    if (!isChunked(request)) return request.raw;
+    const chunks = counted(request.raw.iterator({ destroyOnReturn: false }), this.transferOf(request));
+    // Fastify stops listening for errors once it has refused a body.
+    return Readable.from(chunks, { objectMode: false }).on("error", () => undefined);
   }
 
   /** Call for a request that has entered. */
@@ -118,5 +127,22 @@ export class RequestGate {
     if (headers["transfer-encoding"] === undefined) return Number(headers["content-length"] ?? 0);
     await new Promise<void>((resolve) => this.#services.timers.soon(resolve));
     return raw.complete ? 0 : Math.min(bodyBytesMax, VALUE_BYTES_MAX);
+  }
+}
+
+function isChunked({ headers }: FastifyRequest): boolean {
+  return headers["transfer-encoding"] !== undefined;
+}
+
+async function* counted(chunks: AsyncIterable<Buffer>, transfer: Transfer): AsyncIterable<Buffer> {
+  let [bytes, dueBytes] = [0, 0];
+  for await (const chunk of chunks) {
+    bytes += chunk.length;
+    if (!transfer.memory.receive(bytes)) throw new KvdError(TOO_MUCH);
+    if (transfer.memory.isCounted && bytes >= dueBytes) {
+      dueBytes = bytes + PIECE_BYTES;
+      transfer.awaitClient(PIECE_BYTES);
+    }
+    yield chunk;
   }
 }

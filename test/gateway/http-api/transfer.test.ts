@@ -56,6 +56,27 @@ t.test("a body that has no room gets a 503, and a small one is served", async (t
   t.match(await ask("PUT /v1/kv/a", { body: "x" }), { status: 201 });
 });
 
+t.test("a chunked body counts as it arrives, and gets a 503 once it has no room", async (t) => {
+  const { memory, address, until, other } = await setUp(t);
+  const socket = connect(address).on("error", () => {});
+  let response = "";
+  socket.on("data", (data) => {
+    response += data;
+  });
+  const head = `PUT /v1/kv/a HTTP/1.1\r\nHost: ${SENDER}\r\nTransfer-Encoding: chunked\r\n\r\n`;
+  const chunk = `2000\r\n${"x".repeat(0x2000)}\r\n`;
+  socket.write(`${head}${chunk}0\r\n\r\n`);
+  await until(() => response !== "" && memory.heldBytes === 0);
+  t.match(response, /^HTTP.1.1 201/);
+  socket.write(head + chunk);
+  await until(() => memory.heldBytes > 0);
+  t.equal(memory.heldBytes, 0x2000);
+  other.receive(REQUEST_BYTES_MAX);
+  socket.write(chunk);
+  await until(() => /HTTP.1.1 [45]/.test(response));
+  t.match(response, /HTTP.1.1 503/);
+});
+
 t.test("stalled and pipelined uploads free their memory", async (t) => {
   const { memory, address, until, other } = await setUp(t);
   const socket = connect(address).on("error", () => {});
