@@ -50,6 +50,14 @@ export interface Arrival {
   readonly client: string | undefined;
 }
 
+/** The command of a well-formed write, and the cost of the stored values that it names. */
+interface Parsed {
+  readonly command: Command | undefined;
+  readonly storedCost: number;
+}
+
+const NO_COMMAND: Parsed = { command: undefined, storedCost: 0 };
+
 /** Requests whose latency is measured. The others block by design. */
 const TIMED = new Set<Request["kind"]>(["mutate", "get", "range", "leases", "history"]);
 
@@ -112,20 +120,27 @@ export class Router {
   onRequest(arrival: Arrival, payload: Uint8Array): void {
     const request = decodeRequest(payload);
     if (typeof request === "string") return this.#context.counters.add("request_malformed");
-    this.#attempt(arrival, request, payload.length, undefined);
+    this.#attempt(arrival, request, { bytes: payload.length });
   }
 
   onCall(message: Uint8Array): void {
     const { head, request, payload } = decodeCall(message);
     if (typeof request === "string") return this.#context.counters.add("request_malformed");
-    const bytes = head.resultBytesMax > 0 && request.kind === "mutate" ? this.#resultBytesOf(request) : 0;
+    const parsed = head.resultBytesMax > 0 ? this.#parse(request) : undefined;
+    // An estimate from the keys that a write names. A returned value costs half its size.
+    const bytes = Math.min(TXN_BYTES_MAX, 2 * (parsed?.storedCost ?? 0));
     if (bytes > head.resultBytesMax)
       return this.gateway.send(...encodeNeed({ id: request.id, bytes }, this.gateway.home.time.offeredMs));
     const call = new GatewayCall(this.gateway, head, request, payload.length);
-    this.#attempt(this.arrivalAt(call.link), request, call.bytes, call);
+    this.#attempt(this.arrivalAt(call.link), request, { bytes: call.bytes, call }, parsed);
   }
 
-  #attempt(arrival: Arrival, request: Request, bytes: number, call: GatewayCall | undefined): void {
+  #attempt(
+    arrival: Arrival,
+    request: Request,
+    { bytes, call }: { bytes: number; call?: GatewayCall },
+    parsed?: Parsed,
+  ): void {
     this.#context.counters.addRequest(request.kind);
     const principal = this.#principalOf(arrival, request);
     const origin = this.#originOf(arrival, request, this.#count(arrival, request, principal, bytes), {
@@ -135,8 +150,7 @@ export class Router {
     const rights = arrival.rights ?? this.#context.rights.ofCaller(arrival.link, request);
     const forbidden = this.#authorizer.refusal(origin, request, rights);
     if (forbidden !== undefined) return this.relay.refuse(origin, request, forbidden);
-    const decoded = request.kind === "mutate" ? decodeCommand(request.command) : undefined;
-    const command = typeof decoded === "string" ? undefined : decoded;
+    const { command, storedCost } = parsed ?? this.#parse(request);
     const caller = call?.head.sender ? call.head : undefined;
     const cost = caller
       ? proxiedCostOf(request, command?.operation, caller)
@@ -155,21 +169,18 @@ export class Router {
       connection: connectionOf(arrival, write, caller),
       isUrgent: isUrgent(command?.operation),
       // A queued request keeps its entire payload in memory, regardless of content.
-      cost: Math.max(cost, bytes) + this.#storedCost(request, command),
+      cost: Math.max(cost, bytes) + storedCost,
       bytes,
       deadlineMs: arrival.nowMs + WAITING_PART * request.timeoutMs,
     };
     if (this.admission.enter(job, arrival.nowMs)) this.#route(origin, request, rights, command);
   }
 
-  #storedCost({ group = ROOT_GROUP }: Request, command: Command | undefined): number {
-    return command ? storedCostOf(command, (key) => this.#groups.get(group)?.state.sizeOf(key) ?? 0) : 0;
-  }
-
-  /** An estimate from the keys that the write names. A returned value costs half its size. */
-  #resultBytesOf(request: Write["request"]): number {
-    const command = decodeCommand(request.command);
-    return typeof command === "string" ? 0 : Math.min(TXN_BYTES_MAX, 2 * this.#storedCost(request, command));
+  #parse(request: Request): Parsed {
+    const command = request.kind === "mutate" ? decodeCommand(request.command) : undefined;
+    if (command === undefined || typeof command === "string") return NO_COMMAND;
+    const state = this.#groups.get(request.group ?? ROOT_GROUP)?.state;
+    return { command, storedCost: storedCostOf(command, (key) => state?.sizeOf(key) ?? 0) };
   }
 
   /** Issues an internal request with full access. */
@@ -211,7 +222,7 @@ export class Router {
     this.admission.tick(nowMs);
     this.#resultBudget.tick();
     for (const call of this.gateway.takeDue(nowMs, this.#groups.home.consensus.view.leader))
-      this.#attempt(this.arrivalAt(call.link), call.repeatAt(nowMs), call.bytes, call);
+      this.#attempt(this.arrivalAt(call.link), call.repeatAt(nowMs), { bytes: call.bytes, call });
   }
 
   /** Drops the pending request with the same id, if any. */
