@@ -21,6 +21,7 @@ export function smallDisks(size: number, reserveBytes: number, seed = 1) {
   return {
     members,
     trace: cluster.trace,
+    network: cluster.network,
     client: cluster.client(FIRST_ADMIN, members),
     /** Lets virtual time pass until the call has ended. */
     async ended<Answer>(call: Promise<Answer>): Promise<Answer> {

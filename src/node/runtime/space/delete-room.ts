@@ -2,7 +2,7 @@ import type { NodeId } from "../../../core/base/ids.ts";
 import { UNTOUCHED_DIVISOR } from "../../../core/base/limits.ts";
 import type { SpaceReport } from "../../../core/wire/members/received.ts";
 import type { GroupContext } from "../group-context.ts";
-import { deleteBytes, rewrittenBytes } from "./delete-size.ts";
+import { deleteBytes, LASTING_PART, rewrittenBytes } from "./delete-size.ts";
 import { EXHAUSTED_PART } from "./pressure.ts";
 import { PAGE_FACTOR } from "./room.ts";
 
@@ -74,11 +74,28 @@ export class DeleteRoom {
 
   /** The room after further deletes of this size. */
   now(pendingBytes: number): Room {
+    return this.#room((report) => this.#leftBytes(report, pendingBytes));
+  }
+
+  /** A running range delete cannot shorten its steps. After a compaction, one may exceed the allowance if it exhausts no member. */
+  forStep(pendingBytes: number): Room {
     return this.#room((report) => {
-      const unreportedBytes = this.unreportedBytes(report) + pendingBytes;
-      const borrowedBytes = Math.max(unreportedBytes, this.#totalBytes() - this.#repaidBytes + pendingBytes);
-      return Math.max(plainRoom(report, unreportedBytes), allowanceOf(report) - borrowedBytes);
+      const { freeBytes, reserveBytes } = report;
+      const spareBytes = Math.min(freeBytes / 2, (freeBytes - EXHAUSTED_PART * reserveBytes) / LASTING_PART);
+      const isRepaid = this.#borrowedBytes(report) + pendingBytes === 0;
+      return Math.max(this.#leftBytes(report, pendingBytes), isRepaid ? spareBytes : 0);
     });
+  }
+
+  #leftBytes(report: SpaceReport, pendingBytes: number): number {
+    return Math.max(
+      plainRoom(report, this.unreportedBytes(report) + pendingBytes),
+      allowanceOf(report) - this.#borrowedBytes(report) - pendingBytes,
+    );
+  }
+
+  #borrowedBytes(report: SpaceReport): number {
+    return Math.max(this.unreportedBytes(report), this.#totalBytes() - this.#repaidBytes);
   }
 
   /** The room to expect once everything is flushed. Unflushed changes are overestimated. */

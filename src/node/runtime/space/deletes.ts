@@ -14,6 +14,7 @@ import { KEY_BYTES_MAX, SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import type { Clearing } from "../../../core/kv/clearings.ts";
 import type { Operation, OperationOf } from "../../../core/kv/command.ts";
 import { boundClient } from "../../../core/kv/exactly-once/bindings.ts";
+import type { Due } from "../../../core/kv/expiries.ts";
 import { textBytes } from "../../../core/kv/key-text.ts";
 import type { GroupContext } from "../group-context.ts";
 import { encodedCommand } from "../requests/writes/encoded-command.ts";
@@ -26,6 +27,7 @@ import {
   keyDeleteBytes,
   LASTING_PART,
   leaseEndBytes,
+  rewrittenBytes,
   SLOT_DELETE_BYTES_MAX,
   scanKeys,
 } from "./delete-size.ts";
@@ -43,7 +45,9 @@ const COMPACT = "kvadm compact --history now";
 /** The deletes of one batch. */
 interface Charge {
   bytes: number;
-  /** Whether the next batch can be measured only once this one is applied. */
+  /** Set if anything expires. It is measured on the applied state, so it includes the expiries of earlier batches in flight. */
+  expiryBytes?: number;
+  /** Whether further deletes can be measured only once this batch is applied. */
   isAwaited: boolean;
 }
 
@@ -54,6 +58,8 @@ export class Deletes {
   #proposed: (Charge & { readonly slot: Slot })[] = [];
   #batch: Charge = { bytes: 0, isAwaited: false };
   #expiryLimit: number | undefined;
+  /** The first expiry that does not fit. */
+  #unfit: Due | undefined;
   #step: { readonly clearing: Clearing; readonly bytes: number } | undefined;
 
   constructor(context: GroupContext) {
@@ -71,24 +77,37 @@ export class Deletes {
     return this.#room.unreportedBytes({ flushed: this.#context.state.durable });
   }
 
+  /** Whether a batch in flight has to be applied before more is deleted. It may also begin a range delete. */
+  get isAwaiting(): boolean {
+    return this.#proposed.some(({ isAwaited }) => isAwaited);
+  }
+
   /** Whether an unfinished range delete must wait. A batch that limits expiry has a command, and so takes no step. */
   get isStepPostponed(): boolean {
     const [clearing] = this.#context.state.machine.clearings;
     if (clearing === undefined) return false;
-    return this.#expiryLimit !== undefined || this.#stepBytes(clearing) > this.#now().quorumBytes;
+    if (this.#expiryLimit !== undefined) return true;
+    return this.#stepBytes(clearing) > this.#room.forStep(this.#pendingBytes()).quorumBytes;
   }
 
-  /** Begins a batch with the expiries that fit. Returns false if an earlier batch has to be applied first. */
-  begin(stampMs: number): boolean {
+  /** Begins a batch with the expiries that fit. */
+  begin(stampMs: number): void {
     const { state } = this.#context;
     this.#batch = { bytes: 0, isAwaited: false };
     this.#expiryLimit = undefined;
+    this.#unfit = undefined;
     if (this.#proposed.length > 0)
       this.#proposed = this.#proposed.filter(({ slot }) => slot >= state.applied);
-    if (this.#proposed.at(-1)?.isAwaited) return false;
     if (stampMs >= (state.machine.expiries.first?.atMs ?? Number.POSITIVE_INFINITY))
       this.#addExpiries(stampMs);
-    return true;
+  }
+
+  /** Whether a command cannot be measured yet, and stays queued until a batch is applied or the members have reported. */
+  mustWait(operation: Operation): boolean {
+    const deletion = deletionOf(operation, this.#context.state);
+    if (deletion === undefined) return false;
+    const mayBeLarge = deletion.ranges !== undefined || deletion.bytes > SMALL_BYTES_MAX;
+    return this.isAwaiting || (mayBeLarge && !this.#now().isKnown);
   }
 
   /** Adds the next step of the oldest unfinished range delete, if there is one. */
@@ -103,17 +122,20 @@ export class Deletes {
     const { identity, operation, payload } = admitted.command;
     const deletion = deletionOf(operation, state);
     if (deletion === undefined) return admitted;
+    // A retry deletes nothing, and its client needs the answer.
+    const client = boundClient(identity.client, textBytes(admitted.principal ?? ""));
+    if (state.machine.executed.has(client, identity.sequence)) return admitted;
     const fitted =
       operation.kind === "clear-range" ? this.#addRange(operation, deletion) : this.#addWhole(deletion);
     if (fitted === undefined) return admitted;
-    if ("kind" in fitted) return { ...admitted, ...encodedCommand(identity, fitted), sentPayload: payload };
-    // A retry deletes nothing, and its client needs the answer.
-    const client = boundClient(identity.client, textBytes(admitted.principal ?? ""));
-    return state.machine.executed.has(client, identity.sequence) ? admitted : fitted;
+    return "kind" in fitted
+      ? { ...admitted, ...encodedCommand(identity, fitted), sentPayload: payload }
+      : fitted;
   }
 
   onProposed(slot: Slot): void {
-    if (this.#batch.bytes > 0 || this.#batch.isAwaited) this.#proposed.push({ ...this.#batch, slot });
+    const { bytes, expiryBytes, isAwaited } = this.#batch;
+    if (bytes > 0 || expiryBytes !== undefined || isAwaited) this.#proposed.push({ ...this.#batch, slot });
     this.#batch = { bytes: 0, isAwaited: false };
   }
 
@@ -128,33 +150,57 @@ export class Deletes {
     this.#room.tick();
     const isExpiry = this.#expiryLimit === 0;
     if (!time.isLeading || !(isExpiry || this.isStepPostponed)) return alarms.clear("no_room", "delete");
-    if (this.#room.isSettling || this.#proposed.length > 0) return state.hurryTo(state.applied);
-    const what = isExpiry
-      ? "expire keys: free some space, or delete the keys of a large lease in parts,"
-      : "finish a range delete: free some space,";
-    alarms.raise("no_room", `the disk has no room to ${what} or run ${COMPACT}`, "delete");
+    if (this.#isSettling()) return state.hurryTo(state.applied);
+    const lease =
+      this.#unfit?.kind === "lease" ? `or delete the keys of lease ${this.#unfit.id} in parts, ` : "";
+    const what = isExpiry ? "expire keys" : "finish a range delete";
+    alarms.raise(
+      "no_room",
+      `the disk has no room to ${what}: free some space, ${lease}or run ${COMPACT}`,
+      "delete",
+    );
+  }
+
+  #isSettling(): boolean {
+    return this.#room.isSettling || this.#proposed.length > 0;
   }
 
   #now(): Room {
-    return this.#room.now(this.#proposed.reduce((sum, { bytes }) => sum + bytes, this.#batch.bytes));
+    return this.#room.now(this.#pendingBytes());
+  }
+
+  #pendingBytes(): number {
+    const charges = [...this.#proposed, this.#batch];
+    const expiryBytes = Math.max(...charges.map((charge) => charge.expiryBytes ?? 0));
+    return charges.reduce((sum, { bytes }) => sum + bytes, expiryBytes);
   }
 
   #addExpiries(stampMs: number): void {
     const { state } = this.#context;
-    const { quorumBytes } = this.#now();
-    let count = 0;
-    for (const due of state.machine.expiries.dueBy(stampMs)) {
+    const { expiries } = state.machine;
+    const { quorumBytes } = this.#room.now(this.#proposed.reduce((sum, { bytes }) => sum + bytes, 0));
+    let [count, dueBytes] = [0, 0];
+    for (const due of expiries.dueBy(stampMs)) {
       const isKey = due.kind === "key";
       const bytes = isKey ? keyDeleteBytes(due.text.length) : leaseEndBytes(due.id, state);
-      if (this.#batch.bytes + bytes > quorumBytes) this.#expiryLimit = count;
-      else {
-        this.#batch.bytes += bytes;
-        count += isKey ? 1 : 1 + state.machine.expiries.keysHeld(due.id);
+      if (dueBytes + bytes > quorumBytes) {
+        [this.#expiryLimit, this.#unfit] = [count, due];
+        break;
       }
-      if (this.#expiryLimit === undefined && count < SLOT_KEYS_MAX) continue;
-      this.#batch.isAwaited = count > 0;
-      return;
+      dueBytes += bytes;
+      count += isKey ? 1 : 1 + expiries.keysHeld(due.id);
+      if (count >= SLOT_KEYS_MAX) break;
     }
+    const isAllMeasured = this.#unfit === undefined && count < SLOT_KEYS_MAX;
+    if (!isAllMeasured && this.#proposed.some(({ expiryBytes }) => expiryBytes !== undefined)) {
+      // This batch continues wherever those in flight stop, so it may reach any key that can expire.
+      const keys = expiries.size;
+      const keyBytes = Math.min(keys * KEY_BYTES_MAX, state.bytes + state.space.unflushedBytes);
+      dueBytes = deleteBytes(keys, keyBytes) + rewrittenBytes(keys, state);
+      // The other half is for the deletes of clients.
+      if (this.#unfit !== undefined || dueBytes > quorumBytes / 2) this.#expiryLimit = 0;
+    }
+    if (this.#expiryLimit !== 0) this.#batch.expiryBytes = dueBytes;
   }
 
   #stepBytes(clearing: Clearing): number {
@@ -171,8 +217,8 @@ export class Deletes {
   /** Scans its ranges only if the largest possible delete would not fit. */
   #addWhole({ bytes, ranges }: Deletion): Failure | undefined {
     if (ranges === undefined) return this.#charge(bytes);
-    const { everyBytes, isKnown } = this.#now();
-    if (isKnown && everyBytes >= bytes + SLOT_DELETE_BYTES_MAX) {
+    const { everyBytes } = this.#now();
+    if (everyBytes >= bytes + SLOT_DELETE_BYTES_MAX) {
       this.#batch.isAwaited ||= everyBytes < bytes + 2 * SLOT_DELETE_BYTES_MAX;
       // The commands of a batch share the limits of its slot.
       this.#batch.bytes = bytes + Math.max(this.#batch.bytes, SLOT_DELETE_BYTES_MAX);
@@ -202,7 +248,7 @@ export class Deletes {
     const allBytes = first.bytes * Math.max(1, Math.min(stored, COUNTED_KEYS_MAX) / first.keys);
     // Once writes are refused, a delete that waits for compactions is the shortest way out.
     const isFull = space.refusal(group, consensus.quorumSpace) !== undefined;
-    if (!mayStep) return this.#refusal(allBytes) ?? this.#noSpace(allBytes);
+    if (!mayStep) return this.#refusal(allBytes) ?? (this.#isSettling() ? FREEING : this.#noSpace(allBytes));
     const refusal = isFull ? undefined : this.#refusal(LASTING_PART * allBytes);
     if (refusal !== undefined) return refusal;
     const shorter = Math.min(stepKeys, stepKeysWithin(this.#room.compacted().everyBytes));
@@ -219,8 +265,7 @@ export class Deletes {
     const { state } = this.#context;
     const fits = ({ quorumBytes, everyBytes }: Room): boolean =>
       bytes <= (bytes > SMALL_BYTES_MAX ? everyBytes : quorumBytes);
-    const room = this.#now();
-    if (fits(room)) return room.isKnown || bytes <= SMALL_BYTES_MAX ? undefined : FREEING;
+    if (fits(this.#now())) return undefined;
     if (!fits(this.#room.settled())) return this.#noSpace(bytes);
     state.hurryTo(state.applied);
     return FREEING;

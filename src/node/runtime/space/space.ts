@@ -33,6 +33,8 @@ const LOOK_MS_MIN = 50;
 const ALARM_LINGER_MS = 3_000;
 /** Snapshots, file copies and startup each need a few inodes. */
 const INODES_MIN = 100;
+/** Some network file systems claim exabytes, and a message with a larger number is malformed. */
+const REPORTED_BYTES_MAX = Number.MAX_SAFE_INTEGER;
 
 /** The page overhead of an entry, even an empty one, in the log and the state. */
 const COMMIT_BYTES = 64 * 1024;
@@ -175,11 +177,11 @@ export class Space {
     if (this.#last === undefined) return undefined;
     const { groups, unusedBytes, data } = this.#last.room;
     const own = this.#measuredGroups.find((one) => one.group === group);
-    const reserveBytes = Math.ceil(data.reserveBytes);
+    const reserveBytes = Math.min(Math.ceil(data.reserveBytes), REPORTED_BYTES_MAX);
     // The leader accounts for the deletes of its own group. Those of others must not make this node seem exhausted.
     const othersBytes = this.#deletingBytes - (own?.deletingBytes ?? 0);
     const left = (bytes: number): number => {
-      const ownBytes = Math.max(0, bytes - this.#promisedBytes);
+      const ownBytes = Math.min(Math.max(0, bytes - this.#promisedBytes), REPORTED_BYTES_MAX);
       return Math.ceil(Math.max(ownBytes - othersBytes, Math.min(ownBytes, EXHAUSTED_PART * reserveBytes)));
     };
     return {

@@ -1,4 +1,5 @@
 import t from "tap";
+import { present } from "../../../../src/core/base/assert.ts";
 import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
 import { KEY_BYTES_MAX } from "../../../../src/core/base/limits.ts";
 import { deleteBytes } from "../../../../src/node/runtime/space/delete-size.ts";
@@ -29,6 +30,11 @@ async function filled(size: number, ttlMs?: number) {
     ...world,
     leaseId,
     keyCount: () => leader().groups[0]?.state.machine.keyCount,
+    context: () => present(leader().groups[0], "a node has the root group").context,
+    /** Keeps the leader's batches in flight for twice this time. */
+    slowDown(byMs: number): void {
+      for (const from of members) for (const to of members) world.network.slowDown(from.name, to.name, byMs);
+    },
     alarms: () => leader().status()?.alarms.join("\n"),
     compact: () => ended(client.compact(leader().status()?.revision ?? 0)),
     fill(leftBytes: number, some = members): Promise<unknown> {
@@ -128,7 +134,7 @@ t.test("on a full disk, a range delete goes on with each compaction", async (t) 
 });
 
 t.test("a lease whose end does not fit keeps its keys until it does, and writes continue", async (t) => {
-  const { runFor, client, ended, leader, keyCount, alarms, fill } = await filled(3, 15_000);
+  const { runFor, client, ended, leader, leaseId, keyCount, alarms, fill } = await filled(3, 15_000);
   await ended(client.put("brief", "", { ttlMs: 5000 }));
   await fill(1.5 * RESERVE);
   await runFor(10_000);
@@ -137,10 +143,51 @@ t.test("a lease whose end does not fit keeps its keys until it does, and writes 
   t.ok((leader().status()?.chosen ?? 0) - before < 5, "the log does not grow meanwhile");
   await ended(client.put("b", ""));
   t.equal(keyCount(), KEYS + 1, "what was due before the lease has expired");
-  t.match(alarms(), /no room to expire keys/);
+  t.match(alarms(), new RegExp(`no room to expire keys.* lease ${leaseId} `));
   await fill(RESERVE + 20 * MIB);
   t.equal(keyCount(), 1);
   t.notMatch(alarms(), /expire/);
+});
+
+t.test("a renewal overtakes the deletes that wait to be measured", async (t) => {
+  const { runFor, client, ended, fill, slowDown } = await filled(3);
+  await fill(RESERVE + 100 * MIB);
+  const { leaseId } = await ended(client.grantLease({ ttlMs: 3000 }));
+  await runFor(2700);
+  slowDown(100);
+  const deletes = ["a/10", "a/11", "a/12", "a/13"].map((prefix) => client.deleteRange({ prefix }));
+  await runFor(50);
+  t.equal(await ended(failureOf(client.keepLeaseAlive(leaseId))), undefined);
+  for (const remove of deletes) t.match(await ended(remove), { count: 100 });
+});
+
+t.test("a large delete waits for the members' reports instead of being refused", async (t) => {
+  const { runFor, client, ended, context, keyCount } = await filled(3);
+  const refusals = t.capture(context().replies, "refuse", context().replies.refuse);
+  const reports = t.capture(context().memberSpace, "onReport");
+  await runFor(3000);
+  const removed = client.deleteRange({ prefix: "a/" });
+  await runFor(200);
+  t.equal(keyCount(), KEYS);
+  reports.restore();
+  t.match(await ended(removed), { count: KEYS });
+  t.equal(refusals().length, 0);
+});
+
+t.test("batches in flight are charged once for the same expiries", async (t) => {
+  const { runFor, client, ended, context, keyCount, fill, slowDown } = await filled(3, 15_000);
+  await fill(RESERVE + 60 * MIB);
+  const refusals = t.capture(context().replies, "refuse", context().replies.refuse);
+  await runFor((context().state.machine.expiries.first?.atMs ?? 0) - context().time.timeMs - 20);
+  slowDown(100);
+  const calls: Promise<unknown>[] = [];
+  for (let index = 0; index < 20; index++) {
+    calls.push(client.put(`b/${index}`, ""));
+    await runFor(5);
+  }
+  calls.push(client.delete("lock"), client.deleteRange({ prefix: "c/" }));
+  await ended(Promise.all(calls));
+  t.same([keyCount(), refusals().length], [20, 0]);
 });
 
 t.test("the estimate covers what deleting the longest keys takes on a real disk", async (t) => {

@@ -22,7 +22,6 @@ import type { NodeKeys } from "../../access/node-keys.ts";
 import type { Stamp } from "../../cluster-clock.ts";
 import type { GroupContext } from "../../group-context.ts";
 import { Deletes, expiryBrake } from "../../space/deletes.ts";
-import { FREEING } from "../../space/space.ts";
 import { futureReason, untimedReason } from "../reads/time-reads.ts";
 import { ClockWatch } from "./clock-watch.ts";
 import { Compactor } from "./compactor.ts";
@@ -98,13 +97,10 @@ export class ProposalOrder {
   next({ stampMs, stampBallot }: Stamp): Proposal | undefined {
     // After a move to a higher ballot, the recovered slots may still set the clock back.
     if (stampBallot !== this.#context.consensus.view.ballot) return undefined;
-    if (!this.deletes.begin(stampMs)) return undefined;
+    this.deletes.begin(stampMs);
     const [proposal, limit] = [this.#due(stampMs), this.deletes.expiryLimit];
     if (proposal === undefined || limit === undefined) return proposal;
-    for (const last of proposal.admitted.slice(BATCH_COMMANDS_MAX - 1)) this.#refuse(last, FREEING);
-    return {
-      admitted: [...proposal.admitted.slice(0, BATCH_COMMANDS_MAX - 1), this.#ownCommand(expiryBrake(limit))],
-    };
+    return { admitted: [...proposal.admitted, this.#ownCommand(expiryBrake(limit))] };
   }
 
   #due(stampMs: number): Proposal | undefined {
@@ -169,14 +165,19 @@ export class ProposalOrder {
   /** Every batch without commands takes a step of a range delete. While that must wait, a command stands in. */
   #empty(): Proposal {
     this.#isProposingEmpty = true;
-    if (this.deletes.isStepPostponed) return this.#internal([NO_CHANGE]);
+    if (this.deletes.isAwaiting || this.deletes.isStepPostponed) return this.#internal([NO_CHANGE]);
     this.deletes.addStep();
     return { admitted: [] };
   }
 
   #queued(): Proposal | undefined {
     const { machine, sizeOf } = this.#context.state;
-    const { batch: taken, oversized } = this.#proposals.takeBatch(sizeOf);
+    // The last place in a batch is kept for the command that limits expiry.
+    const commandsMax = BATCH_COMMANDS_MAX - (this.deletes.expiryLimit === undefined ? 0 : 1);
+    const mustWait = (operation: Operation, index = 0): boolean =>
+      index >= commandsMax || this.deletes.mustWait(operation);
+    this.#proposals.advanceRenewals(mustWait);
+    const { batch: taken, oversized } = this.#proposals.takeBatch(sizeOf, mustWait);
     if (oversized !== undefined) {
       // Its first attempt may have made the values larger. A retry only fetches the result.
       const { command, principal = "" } = oversized;
@@ -223,6 +224,7 @@ export class ProposalOrder {
   #isClearingDue(): boolean {
     const { state } = this.#context;
     if (state.machine.clearings.length === 0 || !this.#emptyBatches.isApplied(state.applied)) return false;
+    if (this.deletes.isAwaiting) return false;
     // A single node has applied a step by the time it may propose again.
     if (this.#wasEmpty && this.#proposals.queued > 0) return false;
     // The other half of the memory stays free for those writes.

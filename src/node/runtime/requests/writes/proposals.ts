@@ -107,11 +107,24 @@ export class Proposals {
     }
   }
 
+  /** Lets renewals overtake a first command that has to wait. They count only from the time of their slot. */
+  advanceRenewals(mustWait: (operation: Operation) => boolean): void {
+    const first = this.#queue[this.#head];
+    if (first === undefined || !mustWait(first.command.operation)) return;
+    const queued = this.#queue.slice(this.#head);
+    this.#queue = [...queued.filter(isRenewal), ...queued.filter((one) => !isRenewal(one))];
+    this.#head = 0;
+  }
+
   /**
-   * The next batch: as many commands as fit into a slot. It is empty if the first one may not fit until the slots before it are
-   * applied. If it does not fit even then, it is returned as `oversized`. `storedSize` is as of the last applied slot.
+   * The next batch: as many commands as fit into a slot, up to the first that must wait. It is empty if the first one may not
+   * fit until the slots before it are applied. If it does not fit even then, it is returned as `oversized`.
+   * `storedSize` is as of the last applied slot.
    */
-  takeBatch(storedSize: SizeOf): { readonly batch: readonly Admitted[]; readonly oversized?: Admitted } {
+  takeBatch(
+    storedSize: SizeOf,
+    mustWait?: (operation: Operation, index: number) => boolean,
+  ): { readonly batch: readonly Admitted[]; readonly oversized?: Admitted } {
     const { batchCommands, batchBytes, slotBytes } = this.#bounds;
     let [bytes, keys, memory, unapplied] = [0, 0, 0, 0];
     for (const proposed of this.#bySlot.values()) unapplied += proposed.bytes.length;
@@ -120,6 +133,7 @@ export class Proposals {
     let end = this.#head;
     while (end < this.#queue.length && !batchCommands.isReachedBy(end - this.#head)) {
       const next = this.#queue[end] as Admitted;
+      if (mustWait?.(next.command.operation, end - this.#head)) break;
       keys += workInKeys(next.command.operation);
       memory += slotBytesOf(next.command, sizesUpTo(SLOT_BYTES_MAX, sizeOf));
       if (end === this.#head && memory > SLOT_BYTES_MAX)
@@ -179,6 +193,10 @@ export class Proposals {
     this.#bySlot = new SerialMap();
     return { queued, proposed };
   }
+}
+
+function isRenewal({ command: { operation } }: Admitted): boolean {
+  return operation.kind === "lease-keep-alive" || operation.kind === "touch";
 }
 
 export function totalExtraBytes(admitted: readonly Admitted[]): number {
