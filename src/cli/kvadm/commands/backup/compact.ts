@@ -11,7 +11,7 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import type { ExitCode } from "../../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { printResult, warn } from "../../../shared/program/output.ts";
-import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { askNamedGroup } from "../../shards/group-option.ts";
 import { compactFiles } from "./compact-files.ts";
 import { compactHistory, NOW, refuseMalformed, savedRevision } from "./compact-history.ts";
@@ -68,8 +68,9 @@ async function compact(run: Run): Promise<ExitCode> {
     throw usageError("--reset-time cannot be used with --history or --keep");
   if (run.args.flag("force") && history === undefined && !isReset)
     throw usageError("--force requires --history or --reset-time");
-  const timeoutMs = namedTimeoutOf(run);
-  const endMs = timeoutMs === undefined ? undefined : performance.now() + timeoutMs;
+  // KVD_TIMEOUT is meant for single requests, and a healthy cluster may compact for much longer.
+  const endMs =
+    run.args.optionalText("timeout") === undefined ? undefined : performance.now() + timeoutOf(run);
   return withClient(run, async (client) => {
     const isAll = history === NOW && !run.args.flag("dry-run");
     const groups = await (isAll ? afterRangeDeletes(run, client, endMs) : groupsOf(run, client));
