@@ -33,6 +33,8 @@ export interface HttpExchange {
   readonly isBehind: boolean;
   /** Emits `close` when the exchange ends for any reason. */
   readonly output: Writable;
+  /** The bytes sent on the connection so far, if concurrent calls share it. */
+  readonly connectionBytes?: number;
   reader(messageBytesMax: number): RequestReader;
   /** Throws an `EtcdError`. */
   decode(request: Buffer): unknown;

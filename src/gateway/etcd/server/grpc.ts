@@ -85,6 +85,11 @@ class GrpcExchange implements HttpExchange {
     this.#encoding = headers["grpc-encoding"]?.toString();
   }
 
+  get connectionBytes(): number {
+    const { session } = this.output;
+    return session === undefined || session.destroyed ? 0 : (session.socket.bytesWritten ?? 0);
+  }
+
   reader(messageBytesMax: number): RequestReader {
     return new FrameReader(messageBytesMax, this.#encoding);
   }
@@ -133,9 +138,9 @@ class GrpcExchange implements HttpExchange {
     this.output.close(constants.NGHTTP2_REFUSED_STREAM);
   }
 
-  /** Clients resume a stream after REFUSED_STREAM, which they see as Unavailable. They would also repeat an applied write. */
+  /** Clients repeat a call after REFUSED_STREAM, which they see as Unavailable. They would also repeat an applied write. */
   destroy(): void {
-    const isRepeatable = this.method.streams !== "none";
+    const isRepeatable = this.method.streams !== "none" || this.method.name === "Range";
     this.output.close(isRepeatable ? constants.NGHTTP2_REFUSED_STREAM : constants.NGHTTP2_CANCEL);
     this.output.destroy();
   }

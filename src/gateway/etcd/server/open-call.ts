@@ -58,6 +58,9 @@ export class OpenCall implements EtcdCall, Requester {
   #sendingMs: number | undefined;
   /** The size of what it has to read. */
   #unreadBytes = 0;
+  /** What the connection had sent when it was last seen to complete a piece, and when that was. */
+  #progressBytes = 0;
+  #progressMs = Number.NEGATIVE_INFINITY;
   #hasResponded = false;
   #responseKind: WorkKind = "response";
   #upload: Upload | undefined;
@@ -279,12 +282,22 @@ export class OpenCall implements EtcdCall, Requester {
   expire(nowMs: number, isNearlyFull: boolean): void {
     const isHurried = isNearlyFull || this.memory.isWanted;
     const stallMs = isHurried ? SHORT_STALL_MS : STALL_MS;
-    const readingMs = Math.min(STALL_MS, Math.max(stallMs, (PIECE_MS * this.#unreadBytes) / PIECE_BYTES));
-    if (nowMs - (this.#sendingMs ?? nowMs) > (this.#hasResponded ? readingMs : SHORT_STALL_MS))
-      this.exchange.destroy();
+    if (this.#isUnread(nowMs, stallMs)) this.exchange.destroy();
     else if (nowMs >= (this.deadlineMs ?? Number.POSITIVE_INFINITY)) this.end(deadlineExceeded());
     else if (nowMs - (this.#receivingMs ?? nowMs) > stallMs)
       this.end(isHurried ? etcdError("overloaded") : incomplete());
+  }
+
+  /** Calls share their connection, so on a busy one each is slow although the client keeps up. */
+  #isUnread(nowMs: number, stallMs: number): boolean {
+    if (this.#sendingMs === undefined) return false;
+    const waitedMs = nowMs - this.#sendingMs;
+    if (!this.#hasResponded) return waitedMs > SHORT_STALL_MS;
+    const { connectionBytes = 0 } = this.exchange;
+    if (connectionBytes - this.#progressBytes >= PIECE_BYTES)
+      [this.#progressBytes, this.#progressMs] = [connectionBytes, nowMs];
+    const readingMs = Math.max(stallMs, (PIECE_MS * this.#unreadBytes) / PIECE_BYTES);
+    return waitedMs > STALL_MS || (waitedMs > readingMs && nowMs - this.#progressMs > PIECE_MS);
   }
 
   /** Called when the exchange closes. */

@@ -229,7 +229,11 @@ const ETCD_API_METRICS = [
     help: "connections over the limit",
   },
   { metric: "etcd_open_calls", name: "open_calls", help: "in-flight requests and open streams" },
-  { metric: "etcd_held_bytes", name: "held_bytes", help: "bytes held by in-flight requests and responses" },
+  {
+    metric: "etcd_held_bytes",
+    name: "held_bytes",
+    help: "bytes held by in-flight requests and responses of the etcd and HTTP APIs",
+  },
   { metric: "etcd_rss_bytes", name: "resident_memory_bytes", help: "resident memory of the gateway process" },
   { metric: "etcd_cpu_ms", name: "cpu_seconds_total", help: "CPU time of the gateway process" },
 ] as const;

@@ -4,6 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import t from "tap";
 import {
   Account,
+  PIECE_BYTES,
   REQUEST_BYTES_MAX,
   RESPONSE_BYTES_MAX,
 } from "../../../../src/core/admission/gateway-memory.ts";
@@ -163,6 +164,26 @@ t.test("when memory is wanted, the listener soon drops stalled calls, and keeps 
   });
   t.ok(world.nowMs < STALL_MS);
   t.equal(idle.signal.aborted, false);
+});
+
+t.test("a slow response is kept while its connection is busy with others", async (t) => {
+  const { etcd, world, calls, intake, services, metric } = await openEtcdApi(t);
+  Object.assign(services.KV ?? {}, { Range: async () => ({ kvs: [{ value: Buffer.alloc(PIECE_BYTES) }] }) });
+  etcd.stream("Watch.Watch").send({ createRequest: { key: Buffer.from("flood") } });
+  await until("the stream waits", async () => metric("held_bytes")! > 2 ** 20);
+  const { sender, signal } = world.calls[0] as OpenCall;
+  new Account(intake.memory, { sender, copies: 1 }).charge(RESPONSE_BYTES_MAX);
+  new Account(intake.memory, { sender, copies: 1 }).wait(2 ** 20, () => undefined);
+  for (let round = 0; round < 5; round++) {
+    await etcd.call("KV.Range", {});
+    world.nowMs += SHORT_STALL_MS;
+    calls.sweep();
+  }
+  await etcd.call("KV.Put", {});
+  t.equal(signal.aborted, false);
+  world.nowMs += 2 * SHORT_STALL_MS;
+  calls.sweep();
+  await until("it is dropped once the connection is idle", async () => signal.aborted);
 });
 
 t.test("a long response is sent in pieces, as gRPC and as JSON, and the same as in one", async (t) => {
