@@ -92,26 +92,27 @@ t.test("an etcd transaction whose first page has no room still gives each step i
   t.same(lengths, [VALUE.length, 1]);
 });
 
-t.test(
-  "a read-only etcd transaction gets each page once, although its last answer has no room",
-  async (t) => {
-    const { api, shared, open, call } = await withFullMemory(t);
-    await api.wait(api.client.put("medium", VALUE.slice(0, 10_000)));
-    // The first page uses up the reserve. The account is too small to leave the pool.
-    const reserve = open();
-    reserve.charge((32 * 2 ** 20 - RESPONSE_BYTES_MAX * (1 - SENDER_PART)) / 4 - 1_000);
-    const success = ["medium", "small"].map((key) => ({ requestRange: { key: bytes(key) } }));
-    const response = txn(sent("TxnRequest", { success }), call());
-    await api.cluster.runFor(500);
-    t.ok(shared.hasWaiters);
-    reserve.close();
-    const { responses } = sent("TxnResponse", await api.wait(response));
-    t.same(
-      responses.map((one) => `${one.responseRange?.kvs.map(({ key }) => Buffer.from(key))}`),
-      ["medium", "small"],
-    );
-  },
-);
+t.test("a read-only etcd transaction gets each page once, although memory is full", async (t) => {
+  const { api, call } = await withFullMemory(t);
+  // The node sends no page after one of this size.
+  await api.wait(api.client.put("large", VALUE.repeat(12)));
+  const shared = new GatewayMemory();
+  const open = () => new Account(shared, { sender: "", copies: 1 });
+  // The first page fills the pool, and another response has left it already.
+  const holder = open();
+  holder.charge(SENDER_PART * RESPONSE_BYTES_MAX - 1_000);
+  shared.longest = open();
+  const success = ["large", "small"].map((key) => ({ requestRange: { key: bytes(key) } }));
+  const response = txn(sent("TxnRequest", { success }), call(open()));
+  await api.cluster.runFor(500);
+  t.ok(shared.hasWaiters);
+  holder.close();
+  const { responses } = sent("TxnResponse", await api.wait(response));
+  t.same(
+    responses.map((one) => `${one.responseRange?.kvs.map(({ key }) => Buffer.from(key))}`),
+    ["large", "small"],
+  );
+});
 
 t.test("a caller that has gone reads no more, but its writes go on", async (t) => {
   const api = await SimulatedEtcdApi.with(t, "a=1");
@@ -148,6 +149,18 @@ t.test("an etcd watch waits before it copies a large change", async (t) => {
   const next = responses.next();
   await api.wait(api.client.put("large", VALUE));
   t.ok(encode("WatchResponse", (await afterRelease(next)).value).length > VALUE.length);
+});
+
+t.test("an etcd watch whose revision exceeds the limit is canceled as compacted", async (t) => {
+  const { api, call } = await withFullMemory(t);
+  const [input, ending] = [new PassThrough({ objectMode: true }), new AbortController()];
+  t.teardown(() => ending.abort());
+  input.write(sent("WatchRequest", { createRequest: { key: bytes("large"), startRevision: 2 } }));
+  const memory = new Account(new GatewayMemory(), { sender: "", copies: 4000 });
+  const stream = watchService(api.gateway).Watch(input, { ...call(memory), signal: ending.signal });
+  const responses = stream[Symbol.asyncIterator]();
+  await api.wait(responses.next());
+  t.match((await api.wait(responses.next())).value, { canceled: true, compactRevision: 3 });
 });
 
 t.test("a response beyond the limit is refused at once", async (t) => {

@@ -2,7 +2,7 @@ import type { WatchOptions } from "../../../client/options.ts";
 import { Watch } from "../../../client/watches/watch.ts";
 import { eventIdOf, formatCursor, offsetOf } from "../../../client/watches/watch-cursor.ts";
 import { present } from "../../../core/base/assert.ts";
-import { KvdError } from "../../../core/base/errors.ts";
+import { hasCode, KvdError } from "../../../core/base/errors.ts";
 import type { Timer, Timers } from "../../../core/base/seams.ts";
 import { plainJson } from "../http/answer.ts";
 import { AT, atOf, TIMEOUT } from "../http/common-parameters.ts";
@@ -67,7 +67,7 @@ export const WATCH_ROUTE: Route = {
     replies: {
       200: {
         describe:
-          "the changes; the next poll begins at cursor, or at the revision next, which a sharded prefix lacks",
+          "the changes; the next poll begins at cursor, or at the revision next, which is absent for a sharded prefix and within a revision too large for one response",
         content: {
           "application/json": object({ events: list(CHANGE), "next?": COUNT, cursor: TEXT }),
           [LINES_TYPE]: linesSchema(
@@ -145,7 +145,10 @@ export function endOnOutage(error: KvdError): never {
   throw error;
 }
 
-/** Responds with whole revisions. The wait limits only how long the poll stays idle, so every poll makes progress. */
+/**
+ * Responds with whole revisions, unless one exceeds a response. The wait limits only how long the poll stays idle, so every
+ * poll makes progress.
+ */
 async function polled(
   { watch, withPrevious }: Wanted,
   { timers, bounds, memory }: Context,
@@ -171,7 +174,9 @@ async function polled(
   } catch (error) {
     // An answer that is ready is not lost because another group is down.
     const isReady = whole > 0 || deadline.isDue;
-    if (!isReady || !(error instanceof KvdError && error.failure.retryable)) throw error;
+    if (hasCode(error, "too_large") && changes.length > 0) {
+      if (whole === 0) [whole, position] = [changes.length, Watch.cursorOf(watch)];
+    } else if (!isReady || !(error instanceof KvdError && error.failure.retryable)) throw error;
   } finally {
     deadline.cancel();
   }

@@ -1,5 +1,6 @@
 import t, { type Test } from "tap";
 import { Watch } from "../../../../src/client/watches/watch.ts";
+import { offsetOf } from "../../../../src/client/watches/watch-cursor.ts";
 import { compacted, type Failure, failure, KvdError } from "../../../../src/core/base/errors.ts";
 import { pause } from "../../../../src/core/calls/pause.ts";
 import { EMPTY_MAP } from "../../../../src/core/kv/shards/map.ts";
@@ -131,6 +132,21 @@ function pollGroups(t: Test, wait: string, answer: (keys: string, request: Watch
     new Watch({ ...plan, onOutage, consistency: LINEARIZABLE, timeoutMs: 5000 }, source, () => undefined);
   return ask(`GET /v1/watch?start=t&end=v&wait=${wait}`);
 }
+
+t.test("a poll that outgrows its response returns what it has, even within a revision", async (t) => {
+  const tooLarge = { afterMs: 0, failure: failure("too_large", "not_applied", "too much memory") };
+  for (const [skip, next] of [
+    [0, 11],
+    [1, undefined],
+  ] as const) {
+    const { status, json } = await pollGroups(t, "30s", (_, request) =>
+      request.from === 10 && request.skip === 0 ? { afterMs: 0, keys: ["t1"], skip } : tooLarge,
+    );
+    const { events, ...position } = json as { events: unknown[]; next?: number; cursor: string };
+    t.same([status, events.length, position.next], [200, 1, next]);
+    t.same(offsetOf(position.cursor), { from: next ?? 10, skip });
+  }
+});
 
 t.test("a poll with changes outlasts the outage of another group, but not a loss of changes", async (t) => {
   const answered = { status: 200, json: { events: [{ key: "t1" }], cursor: /_75.75.sg-a$/ } };

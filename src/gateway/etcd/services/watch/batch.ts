@@ -1,5 +1,5 @@
 import type { Bounds } from "../../../../core/base/bounds.ts";
-import { failure, KvdError } from "../../../../core/base/errors.ts";
+import { failure, hasCode, KvdError } from "../../../../core/base/errors.ts";
 import type { Timers } from "../../../../core/base/seams.ts";
 import { pause } from "../../../../core/calls/pause.ts";
 import type { EtcdChange } from "../../../../core/wire/clients/etcd-page.ts";
@@ -54,14 +54,20 @@ export async function pastBatch(
   const changes: EtcdChange[] = [];
   let bytes = 0;
   for (let skip = 0; ; ) {
-    const page = await port.with({ signal }).follow({ ...scope, from, skip, waits: false });
+    const page = await port
+      .with({ signal })
+      .follow({ ...scope, from, skip, waits: false })
+      .catch((error: unknown) => {
+        // With its copies, a revision can exceed the limit of a response first.
+        throw hasCode(error, "too_large") ? tooLarge(from, "the memory for one response") : error;
+      });
     changes.push(...page.changes);
     if (page.next > from) {
       const next = Math.min(page.next, upTo + 1);
       return { changes: changes.filter(({ revision }) => revision < next), next };
     }
     for (const change of page.changes) bytes += changeBytes(change, scope.previous);
-    if (bytes > revisionBytesMax) throw tooLarge(from, revisionBytesMax);
+    if (bytes > revisionBytesMax) throw tooLarge(from, `${revisionBytesMax / 2 ** 20} MiB`);
     if (page.changes.length === 0) await pause(timers, LAG_MS, signal);
     skip = page.skip;
   }
@@ -89,7 +95,7 @@ export async function catchUpBatch(
 }
 
 /** Reported as a compaction, so that the client relists and watches from a later revision. */
-function tooLarge(revision: number, bytesMax: number): KvdError {
-  const message = `the events of revision ${revision} exceed ${bytesMax / 2 ** 20} MiB; read the keys again`;
+function tooLarge(revision: number, limit: string): KvdError {
+  const message = `the events of revision ${revision} exceed ${limit}; read the keys again`;
   return new KvdError({ ...failure("too_large", "not_applied", message), oldest: revision + 1 });
 }
