@@ -1,5 +1,6 @@
 import t from "tap";
 import type { RangeOptions } from "../../../src/client/options.ts";
+import type { GetReply } from "../../../src/client/replies.ts";
 import { text } from "../../../src/client/text.ts";
 import type { RangeItem } from "../../../src/core/wire/reply-messages.ts";
 import { Reads } from "../../../src/node/runtime/requests/reads/reads.ts";
@@ -100,9 +101,12 @@ t.test("several keys are read in one state", async (t) => {
   const writing = (async () => {
     for (let value = 1; !isRead; value++) await write(value);
   })();
-  const lists = [];
-  for (let read = 0; read < 20; read++) lists.push(await ended(client.getMany(keys, {})));
-  isRead = true;
+  const lists: GetReply[][] = [];
+  const read = async () => {
+    while (lists.length < 20) lists.push(await client.getMany(keys, {}));
+    isRead = true;
+  };
+  await ended(read());
   await ended(writing);
   const values = lists.map((list) => list.map(({ record }) => record && text(record.value)));
   t.same(
