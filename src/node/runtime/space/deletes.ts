@@ -14,7 +14,6 @@ import { KEY_BYTES_MAX, SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import type { Clearing } from "../../../core/kv/clearings.ts";
 import type { Operation, OperationOf } from "../../../core/kv/command.ts";
 import { boundClient } from "../../../core/kv/exactly-once/bindings.ts";
-import type { Due } from "../../../core/kv/expiries.ts";
 import { textBytes } from "../../../core/kv/key-text.ts";
 import type { GroupContext } from "../group-context.ts";
 import { encodedCommand } from "../requests/writes/encoded-command.ts";
@@ -58,8 +57,8 @@ export class Deletes {
   #proposed: (Charge & { readonly slot: Slot })[] = [];
   #batch: Charge = { bytes: 0, isAwaited: false };
   #expiryLimit: number | undefined;
-  /** The first expiry that does not fit. */
-  #unfit: Due | undefined;
+  /** The lease that holds up expiry, if one does. */
+  #unfitLease: number | undefined;
   #step: { readonly clearing: Clearing; readonly bytes: number } | undefined;
 
   constructor(context: GroupContext) {
@@ -95,7 +94,7 @@ export class Deletes {
     const { state } = this.#context;
     this.#batch = { bytes: 0, isAwaited: false };
     this.#expiryLimit = undefined;
-    this.#unfit = undefined;
+    this.#unfitLease = undefined;
     if (this.#proposed.length > 0)
       this.#proposed = this.#proposed.filter(({ slot }) => slot >= state.applied);
     if (stampMs >= (state.machine.expiries.first?.atMs ?? Number.POSITIVE_INFINITY))
@@ -152,7 +151,7 @@ export class Deletes {
     if (!time.isLeading || !(isExpiry || this.isStepPostponed)) return alarms.clear("no_room", "delete");
     if (this.#isSettling()) return state.hurryTo(state.applied);
     const lease =
-      this.#unfit?.kind === "lease" ? `or delete the keys of lease ${this.#unfit.id} in parts, ` : "";
+      this.#unfitLease === undefined ? "" : `or delete the keys of lease ${this.#unfitLease} in parts, `;
     const what = isExpiry ? "expire keys" : "finish a range delete";
     alarms.raise(
       "no_room",
@@ -184,21 +183,22 @@ export class Deletes {
       const isKey = due.kind === "key";
       const bytes = isKey ? keyDeleteBytes(due.text.length) : leaseEndBytes(due.id, state);
       if (dueBytes + bytes > quorumBytes) {
-        [this.#expiryLimit, this.#unfit] = [count, due];
+        this.#expiryLimit = count;
+        if (!isKey) this.#unfitLease = due.id;
         break;
       }
       dueBytes += bytes;
       count += isKey ? 1 : 1 + expiries.keysHeld(due.id);
       if (count >= SLOT_KEYS_MAX) break;
     }
-    const isAllMeasured = this.#unfit === undefined && count < SLOT_KEYS_MAX;
+    const isAllMeasured = this.#expiryLimit === undefined && count < SLOT_KEYS_MAX;
     if (!isAllMeasured && this.#proposed.some(({ expiryBytes }) => expiryBytes !== undefined)) {
       // This batch continues wherever those in flight stop, so it may reach any key that can expire.
       const keys = expiries.size;
       const keyBytes = Math.min(keys * KEY_BYTES_MAX, state.bytes + state.space.unflushedBytes);
       dueBytes = deleteBytes(keys, keyBytes) + rewrittenBytes(keys, state);
       // The other half is for the deletes of clients.
-      if (this.#unfit !== undefined || dueBytes > quorumBytes / 2) this.#expiryLimit = 0;
+      if (this.#expiryLimit !== undefined || dueBytes > quorumBytes / 2) this.#expiryLimit = 0;
     }
     if (this.#expiryLimit !== 0) this.#batch.expiryBytes = dueBytes;
   }

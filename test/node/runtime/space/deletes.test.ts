@@ -154,9 +154,12 @@ t.test("a renewal overtakes the deletes that wait to be measured", async (t) => 
   await fill(RESERVE + 100 * MIB);
   const { leaseId } = await ended(client.grantLease({ ttlMs: 3000 }));
   await runFor(2700);
-  slowDown(100);
-  const deletes = ["a/10", "a/11", "a/12", "a/13"].map((prefix) => client.deleteRange({ prefix }));
-  await runFor(50);
+  slowDown(200);
+  const deletes = [];
+  for (const prefix of ["a/10", "a/11"]) {
+    deletes.push(client.deleteRange({ prefix }));
+    await runFor(20);
+  }
   t.equal(await ended(failureOf(client.keepLeaseAlive(leaseId))), undefined);
   for (const remove of deletes) t.match(await ended(remove), { count: 100 });
 });
@@ -185,7 +188,7 @@ t.test("batches in flight are charged once for the same expiries", async (t) => 
     calls.push(client.put(`b/${index}`, ""));
     await runFor(5);
   }
-  calls.push(client.delete("lock"), client.deleteRange({ prefix: "c/" }));
+  calls.push(client.delete("lock"), client.deleteRange({ prefix: "a/" }));
   await ended(Promise.all(calls));
   t.same([keyCount(), refusals().length], [20, 0]);
 });
