@@ -112,8 +112,8 @@ security: auto
 # Disk space limits and the write timeout.
 # disk:
   # The disk space to keep free. Below this, a leader transfers leadership to a member that has space. If there is
-  # none, it rejects writes that need space (no_space) but allows deletes. Below a quarter of the reserve, a node
-  # stops storing data. Both conditions clear once you free space.
+  # none, it rejects writes that need space (no_space) but allows deletes that fit. Below a quarter of the reserve,
+  # a node stops storing data. Both conditions clear once you free space.
   # A size. Default: 256MiB; on a small disk, 5% of the disk, growing with the data.
   # reserve: 256MiB
 

@@ -87,7 +87,7 @@ function changeText(change: MapChange): string {
     case "set-size":
       return `noted that group ${change.id} should have ${change.size} members`;
     case "hold-placement":
-      return "suspended automatic placement";
+      return `${change.members.length === 0 ? "resumed" : "suspended"} automatic placement`;
     case "cancel-moves":
       return "cancelled the moves";
     default:

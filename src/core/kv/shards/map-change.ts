@@ -64,7 +64,7 @@ type Repair =
   | { readonly kind: "drop-move" }
   /** Records that a group has fewer members than it should. */
   | { readonly kind: "set-size"; readonly id: GroupId; readonly size: number }
-  /** Suspends automatic placement until these members change, or shards are assigned again. */
+  /** Suspends automatic placement while these are the members, or until shards are assigned again. An empty list resumes it. */
   | { readonly kind: "hold-placement"; readonly members: readonly NodeId[] };
 
 const ROUTINE_SHAPES = {
@@ -154,8 +154,10 @@ function afterChange(map: ShardMap, change: MapChange): ShardMap | string {
         ...map,
         groups: map.groups.map((one) => (one.id === change.id ? { ...one, size: change.size } : one)),
       };
-    case "hold-placement":
-      return { ...map, heldFor: change.members };
+    case "hold-placement": {
+      const { heldFor: _, ...released } = map;
+      return change.members.length === 0 ? released : { ...map, heldFor: change.members };
+    }
     default:
       return unreachable(change);
   }

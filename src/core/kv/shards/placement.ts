@@ -24,7 +24,7 @@ export function placementPlan(
   map: ShardMap,
   { members: all, available, learners = [] }: ClusterNodes,
 ): readonly MapChange[] {
-  if (map.heldFor?.length === all.length && map.heldFor.every((node) => all.includes(node))) return [];
+  if (map.heldFor !== undefined) return [];
   const groups = map.groups.filter(({ isRetired }) => !isRetired);
   const byLoad = leastLoaded(
     groups.map(({ members }) => members),
@@ -56,6 +56,13 @@ export function placementPlan(
       return replacementPlan(map, group.id, { members, isPinned: false, size: chosenSize(group) });
     }
   return [];
+}
+
+/** Ends the hold on placement once the members differ, so that it does not return with the same members. */
+export function holdRelease({ heldFor }: ShardMap, members: readonly NodeId[]): readonly MapChange[] {
+  if (heldFor === undefined) return [];
+  const isSame = heldFor.length === members.length && heldFor.every((node) => members.includes(node));
+  return isSame ? [] : [{ kind: "hold-placement", members: [] }];
 }
 
 /** Finds a group that has shards, or may get some, and would lose quorum if only these nodes were left. */

@@ -14,7 +14,7 @@ import { MoveProgress, stageOf } from "../../../core/kv/shards/move-progress.ts"
 import { MOVE_STEP } from "../../../core/kv/shards/move-step.ts";
 import { MOVE_PART } from "../../../core/kv/shards/owned-shards.ts";
 import { COPY_PAGE } from "../../../core/kv/shards/page.ts";
-import { hasMajority, placementPlan } from "../../../core/kv/shards/placement.ts";
+import { hasMajority, holdRelease, placementPlan } from "../../../core/kv/shards/placement.ts";
 import type { ReplyBody } from "../../../core/wire/reply-messages.ts";
 import type { Request } from "../../../core/wire/request-messages.ts";
 import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
@@ -129,6 +129,11 @@ export class Mover {
       this.#context.log("warning", "move_canceled", { because: shortage });
       return { kind: "change-map", changes: [{ kind: "cancel-moves" }] };
     }
+    const release = holdRelease(
+      map,
+      this.#context.roster.members.map(({ id }) => id),
+    );
+    if (release.length > 0) return { kind: "change-map", changes: release };
     const drops = this.#drops(map, nowMs);
     const isPlanned = map.prefixes.some((prefix) => misplacedCount(prefix) > 0);
     const changes = isPlanned ? [BEGIN] : this.#placement(map, nowMs);

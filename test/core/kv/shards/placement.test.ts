@@ -6,7 +6,7 @@ import { decodeShape, encodeShape } from "../../../../src/core/base/shape.ts";
 import { versionNeeded } from "../../../../src/core/kv/command.ts";
 import { EMPTY_MAP, SHARD_MAP, type ShardMap } from "../../../../src/core/kv/shards/map.ts";
 import { mapOperation, supportedChanges } from "../../../../src/core/kv/shards/map-change.ts";
-import { placementPlan, preferredLeaders } from "../../../../src/core/kv/shards/placement.ts";
+import { holdRelease, placementPlan, preferredLeaders } from "../../../../src/core/kv/shards/placement.ts";
 import { areLeadersEven } from "../../../../src/lab/shards/map-rules.ts";
 import { fc } from "../../../framework/fast-check.ts";
 import { changed, nodesUpTo, settled, spread } from "../../../framework/fixtures/shard-maps.ts";
@@ -150,4 +150,13 @@ t.test("a learner gets no group, but keeps those that it has", async (t) => {
     )[0],
     { members: [1, 2, 3] },
   );
+});
+
+t.test("a hold on placement ends for good once the members differ", async () => {
+  const [four, five] = [nodesUpTo(4), nodesUpTo(5)];
+  const crowded = mapOf([0, 1, 2].map(() => [1, 2, 3]));
+  const held = changed(crowded, [{ kind: "hold-placement", members: four }]);
+  const plan = (map: ShardMap) => placementPlan(map, { members: four, available: four });
+  t.same([holdRelease(held, four), plan(held)], [[], []]);
+  t.notSame(plan(changed(held, holdRelease(held, five))), []);
 });

@@ -118,7 +118,8 @@ export const shardCommand: Command = {
       usage: "cancel",
       describe: "cancel active and pending shard moves",
       details:
-        "Shards stay where they are, and no keys are lost. kvd moves none by itself until the members change or you assign shards again.",
+        "Shards stay where they are, and no keys are lost. kvd moves none by itself until the members change or you assign shards again. " +
+        "Until you run kvadm upgrade finish, it may plan the same move again.",
       options: REPAIR_OPTIONS,
       examples: [
         ["$0 shard cancel --dry-run", "show the moves that would be canceled"],
