@@ -11,9 +11,9 @@ import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { type Failure, failure } from "../../../core/base/errors.ts";
 import type { Slot } from "../../../core/base/ids.ts";
 import { KEY_BYTES_MAX, SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
-import type { Clearing } from "../../../core/kv/clearings.ts";
 import type { Operation, OperationOf } from "../../../core/kv/command.ts";
 import { boundClient } from "../../../core/kv/exactly-once/bindings.ts";
+import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import { textBytes } from "../../../core/kv/key-text.ts";
 import type { GroupContext } from "../group-context.ts";
 import { encodedCommand } from "../requests/writes/encoded-command.ts";
@@ -40,6 +40,9 @@ const COUNTED_KEYS_MAX = 2_000_000;
 export const SHORTENED_STEP_KEYS_MIN = stepKeysWithin(ALLOWANCE_BYTES_MIN);
 
 const COMPACT = "kvadm compact --history now";
+
+/** What is left of an unfinished range delete. */
+type Clearing = KeyInterval & { readonly stepKeys: number };
 
 /** The deletes of one batch. */
 interface Charge {
