@@ -77,8 +77,6 @@ t.test(
         .sort();
     t.strictSame(importers("src/core/kv/clearings.ts"), [
       "src/node/runtime/requests/reads/hidden-steps.ts",
-      // The leader paces the steps.
-      "src/node/runtime/space/deletes.ts",
       "src/node/storage/format/state-mark.ts",
       "src/node/storage/format/visible-row.ts",
     ]);
