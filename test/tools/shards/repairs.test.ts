@@ -31,7 +31,10 @@ t.test("a move is cancelled only if its source group has a majority", async (t) 
     reason: "unsafe",
     message: /only its source group.*start n1, n3.*group recover 1/,
   });
-  t.match(cancelMoves(layoutOf(map, { n3: "silent" })), { changes: [{ kind: "cancel-moves" }, { kind: "hold-placement" }], losses: [] });
+  t.match(cancelMoves(layoutOf(map, { n3: "silent" })), {
+    changes: [{ kind: "cancel-moves" }, { kind: "hold-placement" }],
+    losses: [],
+  });
   t.strictSame(cancelMoves(layoutOf(VIEW.map, MINORITY)), [], "nothing moves");
 });
 

@@ -35,7 +35,7 @@ class Leader {
       peers: { linkTo: (node: number) => (node === FOLLOWER ? (7 as LinkId) : undefined) },
       groupRoster: new Roster({}, membershipOf(3)),
       quiescence: { onSent: () => false },
-resultLevels: { told: 0 },
+      resultLevels: { told: 0 },
     });
     this.#sender = new PeerSender(context, { toTell: () => undefined, isSetAside: false });
   }

@@ -25,7 +25,7 @@ t.test(
         time: { toldMs: () => 5 },
         groupRoster: new Roster({}, membershipOf(3)),
         quiescence: { onSent: () => false },
-resultLevels: { told: 0 },
+        resultLevels: { told: 0 },
       }),
       { toTell: () => undefined, isSetAside: false },
     );
