@@ -128,8 +128,15 @@ async function chunksOf(entries, options = {}) {
 /** Puts everything that a program loads at startup into one chunk. */
 const startChunk = (name) => ({ codeSplitting: { groups: [{ name: `${name}-start`, tags: ["$initial"] }] } });
 
+/** Less source to load, with the names and lines that a stack trace needs. */
+const SHORTENED = {
+  compress: { keepNames: { function: true, class: true } },
+  mangle: false,
+  codegen: { removeWhitespace: false },
+};
+
 const output = [
-  ...(await chunksOf(ENTRIES)),
+  ...(await chunksOf(ENTRIES, { minify: SHORTENED })),
   // A reference to another chunk is a getter call, and a put would make hundreds of them.
   ...(await chunksOf(["cli/kvd"], startChunk("kvd"))),
   // Scripts start kvcli in loops, and shared chunks would make it load the other programs' code too.
