@@ -1,6 +1,6 @@
 import t from "tap";
-import { KEPT_SEEDS, reachCase } from "../framework/simulation/kept-seeds.ts";
-import { runSeed } from "../framework/simulation/swarm-run.ts";
+import { KEPT_SEEDS } from "../framework/simulation/kept-seeds.ts";
+import { RUNS, runSeed } from "../framework/simulation/swarm-run.ts";
 
 /** SEEDS=a..b runs those instead. */
 const ASKED = process.env["SEEDS"];
@@ -9,7 +9,7 @@ const [FIRST, LAST] = (ASKED ?? "5..5").split("..").map(Number) as [number, numb
 const seeds = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
 const kept = ASKED === undefined ? KEPT_SEEDS.filter(({ run }) => run !== "shard-swarm") : [];
 
-// A search for a case takes many runs. The runner still ends a file that falls silent.
+// The runner still ends a file that falls silent.
 t.setTimeout(0);
 
 for (const seed of seeds) {
@@ -21,8 +21,8 @@ for (const seed of seeds) {
 }
 
 for (const one of kept) {
-  t.test(`the invariants hold when ${one.about}`, async (t) => {
-    const { failure } = await reachCase(one, (line) => t.comment(line));
+  t.test(`the invariants hold in seed ${one.seed}, kept because ${one.about}`, async (t) => {
+    const { failure } = await RUNS[one.run](one.seed);
     t.equal(failure, undefined, failure ?? "clean");
   });
 }

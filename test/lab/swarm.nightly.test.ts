@@ -13,14 +13,13 @@ const occurred = new Set<string>();
 
 t.setTimeout(0);
 
-t.test("the first and the kept seeds pass", async (t) => {
-  const kept = KEPT_SEEDS.filter(({ run }) => run === "swarm");
-  for (const one of [1, 2, 3, 4, 5, 6, ...kept]) {
+t.test("the first seeds pass, and so does a seed for each kept case", async (t) => {
+  for (const one of [1, 2, 3, 4, 5, 6, ...KEPT_SEEDS]) {
     const { failure, counts } = await (typeof one === "number"
       ? runSeed(one)
       : reachCase(one, (line) => t.comment(line)));
     t.equal(failure, undefined, failure ?? "clean");
-    for (const name of counts.keys()) occurred.add(name);
+    if (typeof one === "number" || one.run === "swarm") for (const name of counts.keys()) occurred.add(name);
   }
 });
 
