@@ -19,8 +19,8 @@ export function cutOf(plan: Plan): (block: Block, index: number) => Block {
   const { full, changes, atMs = Number.POSITIVE_INFINITY } = plan;
   const floorIndex = floorIndexOf(plan, atMs);
   const record = changes[floorIndex];
-  // The root group's changes must keep up with its side log.
-  const floor = record && endOf(record, markOf(record).revision + 1);
+  // The root group's changes must keep up with its side log. Format 1 has none, and its revision may be another group's.
+  const floor = record && endOf(record, record.side && markOf(record).revision + 1);
   const ceiling = endOf(changes.at(-1) ?? full);
   const includes = (place: Place, timeMs: number, below: WatchPosition | undefined): boolean =>
     isBefore(place, ceiling) && (timeMs <= atMs || (below !== undefined && isBefore(place, below)));
