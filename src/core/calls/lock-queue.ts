@@ -7,6 +7,9 @@
 // 1. A request that finds the entry rewrites it, unless it only confirms an entry that was rewritten before.
 // 2. A request that gives up removes the entry only if it is still the last writer,
 // 3. and only if its write created the entry, or an older entry remains. In neither case can a report have preceded.
+//
+// etcd's clients never clean up after a failed call. Its API therefore also removes an entry that it rewrote behind an older one,
+// and for that, a request that reports the lock is the last writer, or rewrites the entry first.
 
 import { EMPTY_BYTES, equalBytes, keyAfter } from "../base/bytes.ts";
 import { conditionFailed, failure, hasCode, KvdError } from "../base/errors.ts";
@@ -74,7 +77,7 @@ export interface Acquired {
 
 /** An entry as a request has last written it. */
 interface Entry extends Acquired {
-  readonly isNew: boolean;
+  readonly isUnreported: boolean;
 }
 
 /** The queue of one lock, as one caller reaches it. It keeps no state. */
@@ -115,13 +118,17 @@ export class LockQueue {
     const { older, revision } = await this.#place(key, token);
     if (older.length > 0) return undefined;
     if (own?.record.version !== 1) return { key, token, revision };
-    const step: TxnStep = { kind: "update", key, value: undefined, previous: false, lifetime: KEPT };
     // A full store must not cost a holder its lock.
-    const written = await this.#store
-      .write(when([is(key, "create-revision", token)], step))
-      .catch((error: unknown) => (hasCode(error, "no_space") ? undefined : Promise.reject(error)));
-    if (written?.succeeded === false) throw lostPlace();
-    return { key, token, revision: written?.revision ?? revision };
+    return this.#rewrite(key, token).catch((error: unknown) =>
+      hasCode(error, "no_space") ? { key, token, revision } : Promise.reject(error),
+    );
+  }
+
+  async #rewrite(key: Uint8Array, token: number): Promise<Acquired> {
+    const step: TxnStep = { kind: "update", key, value: undefined, previous: false, lifetime: KEPT };
+    const { succeeded, revision } = await this.#store.write(when([is(key, "create-revision", token)], step));
+    if (!succeeded) throw lostPlace();
+    return { key, token, revision };
   }
 
   /** All entries with their values, the holder first. */
@@ -196,12 +203,12 @@ export class LockQueue {
   async #join({ key: newKey, aliases, leaseId, value, signal }: Contender): Promise<Entry> {
     const put = { previous: false, lifetime: { kind: "lease", leaseId } } as const;
     const range = aliases ?? { start: newKey, end: keyAfter(newKey) };
-    for (let own: RangeItem | undefined; ; ) {
+    for (let own: RangeItem | undefined, holder: RangeItem | undefined; ; ) {
       throwIfAborted(signal);
       const key = own?.key ?? newKey;
       const { succeeded, revision } = await this.#store.write(
         own
-          ? when([is(key, "mod-revision", own.record.modRevision)], {
+          ? when([is(key, "mod-revision", own.record.modRevision), ...remains(holder)], {
               kind: "update",
               key,
               value,
@@ -215,13 +222,15 @@ export class LockQueue {
             }),
       );
       const token = own?.record.createRevision ?? revision;
-      if (succeeded) return { key, token, revision, isNew: !own };
+      if (succeeded) return { key, token, revision, isUnreported: !own || holder !== undefined };
       [own] = (await this.#store.read({ ...range, keysOnly: true })).items;
       // Such a key would be older than its place in the queue, so it could displace the holder.
       if (own !== undefined && own.record.leaseId !== leaseId) {
         const message = `${shownKey(own.key)} exists without this lease; delete it, or use another lease`;
         throw new KvdError(conditionFailed({ kind: "revision", revision: own.record.modRevision }, message));
       }
+      const [first] = this.#keys.isEtcd ? (await this.#around(0)).entries : [];
+      holder = first && first.record.createRevision < (own?.record.createRevision ?? 0) ? first : undefined;
     }
   }
 
@@ -233,7 +242,8 @@ export class LockQueue {
       const { own, older, revision } = await this.#throughOutages(() => this.#place(key, token), signal);
       throwIfAborted(signal);
       const [before, isLastWriter] = [older.at(-1), own.record.modRevision === entry.revision];
-      if (before === undefined) return { key, token, revision };
+      if (before === undefined)
+        return isLastWriter || !this.#keys.isEtcd ? { key, token, revision } : this.#rewrite(key, token);
       if (waitEnded?.aborted) {
         // An entry that has become the first takes the lock, because others may have been told that it is taken.
         if (!isLastWriter || (await this.#store.write(removal(entry, older[0]))).succeeded) return undefined;
@@ -251,7 +261,7 @@ export class LockQueue {
   }
 
   async #leave(entry: Entry): Promise<void> {
-    if (entry.isNew) return void (await this.#store.write(removal(entry)));
+    if (entry.isUnreported) return void (await this.#store.write(removal(entry)));
     for (;;) {
       const { own, older } = await this.#place(entry.key, entry.token);
       if (older.length === 0 || own.record.modRevision !== entry.revision) return;
@@ -322,12 +332,17 @@ export function when(compares: readonly Compare[], step: TxnStep): Choice {
 
 /** Removes an entry that nobody has written since, and if `behind` is given, only while that entry is still in the queue. */
 function removal({ key, revision }: Entry, behind?: RangeItem): Choice {
-  const compares = [is(key, "mod-revision", revision)];
-  if (behind !== undefined) {
-    const { createRevision, leaseId } = behind.record;
-    compares.push(is(behind.key, "create-revision", createRevision), is(behind.key, "lease", leaseId));
-  }
-  return when(compares, { kind: "delete", key, previous: false });
+  return when([is(key, "mod-revision", revision), ...remains(behind)], {
+    kind: "delete",
+    key,
+    previous: false,
+  });
+}
+
+function remains(entry: RangeItem | undefined): Compare[] {
+  if (entry === undefined) return [];
+  const { createRevision, leaseId } = entry.record;
+  return [is(entry.key, "create-revision", createRevision), is(entry.key, "lease", leaseId)];
 }
 
 function throwIfAborted(signal: AbortSignal): void {
