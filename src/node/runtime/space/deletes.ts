@@ -12,11 +12,9 @@ import { type Failure, failure } from "../../../core/base/errors.ts";
 import type { Slot } from "../../../core/base/ids.ts";
 import { KEY_BYTES_MAX, SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import type { Operation, OperationOf } from "../../../core/kv/command.ts";
-import { boundClient } from "../../../core/kv/exactly-once/bindings.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
-import { textBytes } from "../../../core/kv/key-text.ts";
 import type { GroupContext } from "../group-context.ts";
-import { encodedCommand } from "../requests/writes/encoded-command.ts";
+import { encodedCommand, isExecuted } from "../requests/writes/encoded-command.ts";
 import type { Admitted } from "../requests/writes/proposals.ts";
 import { ALLOWANCE_BYTES_MIN, DeleteRoom, type Room } from "./delete-room.ts";
 import {
@@ -125,8 +123,7 @@ export class Deletes {
     const deletion = deletionOf(operation, state);
     if (deletion === undefined) return admitted;
     // A retry deletes nothing, and its client needs the answer.
-    const client = boundClient(identity.client, textBytes(admitted.principal ?? ""));
-    if (state.machine.executed.has(client, identity.sequence)) return admitted;
+    if (isExecuted(admitted, state.machine)) return admitted;
     const fitted =
       operation.kind === "clear-range" ? this.#addRange(operation, deletion) : this.#addWhole(deletion);
     if (fitted === undefined) return admitted;

@@ -2,6 +2,9 @@ import { assert } from "../../../../core/base/assert.ts";
 import type { Failure } from "../../../../core/base/errors.ts";
 import type { Random } from "../../../../core/base/seams.ts";
 import type { Command, Operation, RequestIdentity } from "../../../../core/kv/command.ts";
+import { boundClient } from "../../../../core/kv/exactly-once/bindings.ts";
+import { textBytes } from "../../../../core/kv/key-text.ts";
+import type { Machine } from "../../../../core/kv/machine.ts";
 import { decodeCommand, encodeCommand } from "../../../../core/wire/commands/command-codec.ts";
 
 /** A command in both decoded and encoded form. */
@@ -14,6 +17,14 @@ export interface EncodedCommand {
   readonly source?: string | undefined;
   /** Authorizes the command again, once a new leader has applied its log. */
   readonly recheck?: (() => Failure | undefined) | undefined;
+}
+
+/** Whether the command is a retry whose result is stored. */
+export function isExecuted(
+  { command: { identity }, principal = "" }: EncodedCommand,
+  { executed }: Pick<Machine, "executed">,
+): boolean {
+  return executed.has(boundClient(identity.client, textBytes(principal)), identity.sequence);
 }
 
 /** Encodes an internal command. */

@@ -15,9 +15,7 @@ import { isUnrestricted } from "../../../../core/kv/access/principal.ts";
 import { AUDIT_NOTES } from "../../../../core/kv/audit/entry.ts";
 import { installationAct } from "../../../../core/kv/audit/withdrawals.ts";
 import { changedKeysMax, type Operation } from "../../../../core/kv/command.ts";
-import { boundClient } from "../../../../core/kv/exactly-once/bindings.ts";
 import { LEASE_SENDER } from "../../../../core/kv/history/authors.ts";
-import { textBytes } from "../../../../core/kv/key-text.ts";
 import type { NodeKeys } from "../../access/node-keys.ts";
 import type { Stamp } from "../../cluster-clock.ts";
 import type { GroupContext } from "../../group-context.ts";
@@ -25,7 +23,7 @@ import { Deletes, expiryBrake } from "../../space/deletes.ts";
 import { futureReason, untimedReason } from "../reads/time-reads.ts";
 import { ClockWatch } from "./clock-watch.ts";
 import { Compactor } from "./compactor.ts";
-import { OwnRequests } from "./encoded-command.ts";
+import { isExecuted, OwnRequests } from "./encoded-command.ts";
 import { EtcdUpkeep } from "./etcd-upkeep.ts";
 import { LeaseEnds, type Revocations } from "./lease-ends.ts";
 import { withOwnLeases } from "./own-leases.ts";
@@ -180,10 +178,7 @@ export class ProposalOrder {
     const { batch: taken, oversized } = this.#proposals.takeBatch(sizeOf, mustWait);
     if (oversized !== undefined) {
       // Its first attempt may have made the values larger. A retry only fetches the result.
-      const { command, principal = "" } = oversized;
-      const client = boundClient(command.identity.client, textBytes(principal));
-      if (machine.executed.has(client, command.identity.sequence))
-        return { admitted: [withOwnLeases(oversized, machine)] };
+      if (isExecuted(oversized, machine)) return { admitted: [withOwnLeases(oversized, machine)] };
       this.#refuse(oversized, OVERSIZED);
       return this.#queued();
     }

@@ -10,15 +10,13 @@ import { UNACKNOWLEDGED_MAX } from "../../../../core/base/limits.ts";
 import { decodeShape } from "../../../../core/base/shape.ts";
 import { idOfSender } from "../../../../core/kv/access/rights.ts";
 import { admissionOf, type Operation, type RequestIdentity } from "../../../../core/kv/command.ts";
-import { boundClient } from "../../../../core/kv/exactly-once/bindings.ts";
 import { addedBytes } from "../../../../core/kv/exactly-once/exactly-once.ts";
-import { textBytes } from "../../../../core/kv/key-text.ts";
 import { storedOutcome } from "../../../../core/kv/outcome.ts";
 import { MOVE_STEP } from "../../../../core/kv/shards/move-step.ts";
 import type { Group } from "../../group.ts";
 import type { NodeContext } from "../../node-context.ts";
 import type { Origin } from "../../replies.ts";
-import type { EncodedCommand } from "./encoded-command.ts";
+import { type EncodedCommand, isExecuted } from "./encoded-command.ts";
 
 /** About two million small results fit in its shared part. */
 export const RESULTS_BYTES_MAX = 2 ** 31;
@@ -85,8 +83,7 @@ export class ResultBudget {
     const { principal = "", source = "", command } = write;
     const { identity, operation } = command;
     // A retry adds nothing, and its client needs the answer.
-    const client = boundClient(identity.client, textBytes(principal));
-    if (group.state.machine.executed.has(client, identity.sequence)) return undefined;
+    if (isExecuted(write, group.state.machine)) return undefined;
     if (level >= MOVE_PART && isDeferrableCopy(operation, group)) return this.#refusal("shard moves");
     const hasPriority = admissionOf(operation) !== "queued";
     const freeBytes = this.#bytesMax * ((hasPriority ? PRIORITY_FACTOR : 1) - level);
