@@ -15,7 +15,7 @@ import { type EtcdChange, etcdChanges, etcdPage, readEtcdChanges } from "./clien
 import type { AnswerOf, EtcdPage, Reply, ReplyBody } from "./reply-messages.ts";
 import type { Request } from "./request-messages.ts";
 
-/** With this many bytes unsent, the peer is assumed to have stopped reading, and further requests and replies are refused. */
+/** With this many bytes unsent, the peer is assumed to have stopped reading, and further requests and long replies are refused. */
 export const UNSENT_BYTES_MAX = 32 * 1024 * 1024;
 /** Replaces the connection number once a client has received part of its response. */
 export const BEGUN = 0;

@@ -1,6 +1,6 @@
 import t from "tap";
 import { present } from "../../../src/core/base/assert.ts";
-import { KvdError } from "../../../src/core/base/errors.ts";
+import { failure, KvdError } from "../../../src/core/base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../../src/core/base/limits.ts";
 import { UNSENT_BYTES_MAX } from "../../../src/core/wire/port-codec.ts";
 import { settledPromises } from "../../../src/system/io/settled-promises.ts";
@@ -89,6 +89,33 @@ t.test("the node begins little work while its gateway has not read the earlier a
   t.equal(answers, 300);
 });
 
+t.test("a renewal and a small read are answered, although the stream is full of answers", async (t) => {
+  const { client, stream, ended } = await openGateway();
+  const { leaseId } = await ended(client.grantLease({ ttlMs: 60_000 }));
+  await ended(client.put("k", "v"));
+  stream.other.unsentBytes = UNSENT_BYTES_MAX;
+  t.match(await ended(client.keepLeaseAlive(leaseId)), { ttlMs: 60_000 });
+  t.equal(await ended(client.getText("k")), "v");
+});
+
+t.test("large answers that a full stream has no room for still slow down later reads", async (t) => {
+  const { cluster, client, stream, ended } = await openGateway();
+  await ended(client.put("k", new Uint8Array(100_000)));
+  stream.other.unsentBytes = UNSENT_BYTES_MAX;
+  stream.other.sent.length = 0;
+  const reading = Promise.all(Array.from({ length: 200 }, () => client.get("k", { requester: newRequester() })));
+  await cluster.runFor(100);
+  t.same(stream.other.sent, []);
+  // The gateway reads the stream, and then falls behind again.
+  stream.other.unsentBytes = 0;
+  await cluster.runFor(50);
+  stream.other.unsentBytes = 2 ** 21;
+  await cluster.runFor(400);
+  t.ok(stream.other.sent.length < 50, `${stream.other.sent.length} were answered`);
+  stream.other.unsentBytes = 0;
+  await ended(reading);
+});
+
 t.test("polls get their changes only once the gateway has read the earlier answers", async (t) => {
   const { cluster, client, stream, ended } = await openGateway();
   const { revision } = await ended(client.put("k", "old"));
@@ -106,12 +133,14 @@ t.test("polls get their changes only once the gateway has read the earlier answe
 });
 
 t.test("a repeated poll waits only for what is left of its time", async (t) => {
-  const { client, stream, cluster, ended } = await openGateway();
+  const { client, cluster, ended, follower } = await openGateway();
   const { revision } = await ended(client.put("k", "v"));
+  const state = present(cluster.nodes[follower]?.groups[0], "it has a root group").state;
+  const refusal = failure("behind", "not_applied", "it has no state");
+  Object.defineProperty(state, "refusal", { value: refusal, configurable: true });
   const polling = client.changes({ prefix: "k", from: revision + 1, waitMs: 2000, timeoutMs: 1500 });
-  stream.other.unsentBytes = UNSENT_BYTES_MAX;
   await cluster.runFor(2100);
-  stream.other.unsentBytes = 0;
+  Reflect.deleteProperty(state, "refusal");
   t.same((await ended(polling)).changes, []);
 });
 

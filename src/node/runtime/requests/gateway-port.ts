@@ -31,6 +31,8 @@ import type { AnswerObserver } from "../node-recorder.ts";
 const NOTICE_MS = 50;
 /** A wait ends only at a tick, so a retry that has less time left could miss its deadline. */
 const ENDING_MS = 500;
+/** A full stream still takes a reply of this size, such as a renewal's. Refusing it would save next to nothing. */
+const SHORT_REPLY_BYTES = 1024;
 
 export const CALLER_GONE = failure("timeout", "not_applied", "the client disconnected");
 
@@ -157,7 +159,7 @@ export class GatewayCall {
     return { ...request, timeoutMs, waitMs: Math.max(0, request.waitMs - (request.timeoutMs - timeoutMs)) };
   }
 
-  /** Handles an attempt's reply, and passes the bytes sent to `onSent`. Returns false if the stream is full. */
+  /** Handles an attempt's reply, and passes its size to `onSent`. Returns false if the stream has no room for it. */
   answer(reply: Reply, onSent: (bytes: number) => void): boolean {
     const { body } = reply;
     this.#sentBytes = 0;
@@ -174,8 +176,12 @@ export class GatewayCall {
       this.#sendWithPages(reply, 0, onSent);
       return true;
     } else {
-      onSent(0);
-      return false;
+      const [head, encoded] = this.#encode(reply, this.request);
+      const isShort = encoded.length <= SHORT_REPLY_BYTES;
+      if (isShort) this.#write(head, encoded);
+      // A discarded reply counts too. Otherwise the queue would take such requests for cheap, and start more of them.
+      onSent(encoded.length);
+      return isShort;
     }
     onSent(this.#sentBytes);
     return true;
@@ -233,9 +239,15 @@ export class GatewayCall {
   }
 
   #send(reply: Reply, request: Request): void {
-    const { home, link } = this.#port;
-    if (this.link !== link) return;
-    const [head, body] = encodeAnswer(reply, home.time.offeredMs, this.head.forEtcd ? request : undefined);
+    this.#write(...this.#encode(reply, request));
+  }
+
+  #encode(reply: Reply, request: Request) {
+    return encodeAnswer(reply, this.#port.home.time.offeredMs, this.head.forEtcd ? request : undefined);
+  }
+
+  #write(head: Uint8Array, body: Uint8Array): void {
+    if (this.link !== this.#port.link) return;
     this.#port.send(head, body);
     this.#sentBytes += body.length;
   }
