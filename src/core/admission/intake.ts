@@ -21,7 +21,9 @@ export const WORK_COSTS = {
   request: 8,
   /** A TLS handshake takes at least a millisecond. */
   handshake: 16,
-  /** One step of parsing a large body or encoding a long response. */
+  /** One step of parsing a large body. */
+  parsing: PASS_COST,
+  /** One step of encoding a long response. */
   step: PASS_COST,
   /** A rejected upload. Node reads and discards its body. */
   refusal: PASS_COST,

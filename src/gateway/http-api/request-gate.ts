@@ -3,6 +3,7 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Client } from "../../client/client.ts";
 import { PIECE_BYTES } from "../../core/admission/gateway-memory.ts";
 import type { Intake } from "../../core/admission/intake.ts";
+import { FIRST } from "../../core/admission/share.ts";
 import type { Upload } from "../../core/admission/uploads.ts";
 import { present } from "../../core/base/assert.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
@@ -93,9 +94,15 @@ export class RequestGate {
     transfer.memory.receive(bytes);
     if (upload === undefined) return work(() => Promise.resolve());
     this.#services.intake.uploads.onRead(upload, bytes);
-    const pause = () => this.pause(request);
-    return pause()
-      .then(() => work(pause))
+    // A parsed body takes several times its size, so one is finished before the next begins.
+    const turn = (key: unknown) =>
+      new Promise<void>((resume) => this.#services.intake.add("parsing", key, resume));
+    return turn(upload.sender)
+      .then(() => {
+        // Nothing counts the memory of a request whose client has gone.
+        if (request.socket.destroyed) throw new KvdError(TOO_MUCH);
+        return work(() => turn(FIRST));
+      })
       .finally(() => {
         this.#services.intake.uploads.end(upload);
         // An idle connection keeps its last request.
@@ -103,7 +110,7 @@ export class RequestGate {
       });
   }
 
-  /** Resolves when the next processing step for a large body or response may start. */
+  /** Resolves when the next step of encoding a long response may start. */
   pause(request: FastifyRequest): Promise<void> {
     return new Promise((resume) => this.#services.intake.add("step", request, resume));
   }

@@ -3,6 +3,7 @@ import type { AddressInfo } from "node:net";
 import t, { type Test } from "tap";
 import { PASS_COST, WORK_COSTS } from "../../../src/core/admission/intake.ts";
 import { CAPACITY_BYTES } from "../../../src/core/admission/uploads.ts";
+import { JsonTokens } from "../../../src/core/kv/arguments/json-tokens.ts";
 import { acceptAnonymous } from "../../../src/gateway/http-api/access/access.ts";
 import { simulatedGateway } from "./simulated-gateway.ts";
 
@@ -84,6 +85,24 @@ t.test("a request that was served frees its capacity", async (t) => {
   const body = new Uint8Array(LARGE_BYTES);
   for (let index = 0; index <= SHARE; index++) await ask("PUT /v1/kv/a?timeout=1s", { body });
   t.equal(world.revision, SHARE + 1);
+});
+
+t.test("large bodies are parsed one after the other, except those whose client has gone", async (t) => {
+  const { gateway, world } = setUp(t);
+  const { step } = JsonTokens.prototype;
+  const parsed: JsonTokens[] = [];
+  t.capture(JsonTokens.prototype, "step", function (this: JsonTokens) {
+    if (parsed.at(-1) !== this) parsed.push(this);
+    return step.call(this);
+  });
+  gateway.app.addHook("preHandler", async ({ headers, socket }) => {
+    if (headers.from === "gone") Object.assign(socket, { destroyed: true });
+  });
+  const payload = Object.fromEntries(Array.from({ length: 5_000 }, (_, key) => [key, "x".repeat(100)]));
+  const post = (from: string) =>
+    gateway.app.inject({ method: "POST", url: "/kv/set-multi", headers: { from }, payload });
+  await world.resolve(Promise.all(["a", "gone", "b", "c"].map(post)));
+  t.same([parsed.length, world.revision], [3, 3]);
 });
 
 t.test("a request that has waited beyond its timeout is refused", async (t) => {
