@@ -34,6 +34,7 @@ jobs:
           - npm run check -- power-cut --seed "$DAY"
           - npm run check -- paths
           - npm run check -- memory
+          - npm run check -- memory --groups 4
           - npm run check -- soak --seed "$DAY"
           - npm run check -- rolling --seed "$DAY"
           - sh -c 'git fetch --unshallow && npm run check -- rolling --from previous'

@@ -17,6 +17,8 @@ export interface Sighting {
   /** The processes that run now. */
   readonly pids: readonly number[];
   readonly lostLeases: readonly string[];
+  /** The longest that a renewal took, whether or not it succeeded. */
+  readonly renewalMs: number;
 }
 
 const TTL_MS = 10_000;
@@ -26,7 +28,7 @@ const SAMPLE_MS = 25;
 const { dir, holdsLeases } = workerData as { dir: string; holdsLeases: boolean };
 const cluster = DevCluster.open({ dir });
 const nodes = cluster.pids();
-let seen = { node: 0, gateway: 0, pids: [] as number[], lostLeases: [] as string[] };
+let seen = { node: 0, gateway: 0, pids: [] as number[], lostLeases: [] as string[], renewalMs: 0 };
 
 function sample(): void {
   seen.pids = [];
@@ -47,7 +49,10 @@ function sample(): void {
 /** `renew` resolves to whether the lease still exists. Its other failures are harmless while the lease survives. */
 async function hold(name: string, grant: () => Promise<() => Promise<boolean>>): Promise<never> {
   for (let renew = await grant(); ; await sleep(RENEWAL_MS)) {
-    if (await renew().catch(() => true)) continue;
+    const startMs = performance.now();
+    const exists = await renew().catch(() => true);
+    seen.renewalMs = Math.max(seen.renewalMs, Math.round(performance.now() - startMs));
+    if (exists) continue;
     seen.lostLeases.push(name);
     renew = await grant();
   }
@@ -73,5 +78,5 @@ setInterval(sample, SAMPLE_MS);
 parentPort?.on("message", () => {
   sample();
   parentPort?.postMessage(seen satisfies Sighting);
-  seen = { node: 0, gateway: 0, pids: [], lostLeases: [] };
+  seen = { node: 0, gateway: 0, pids: [], lostLeases: [], renewalMs: 0 };
 });

@@ -6,6 +6,7 @@ import {
   VALUE_BYTES_MAX,
 } from "../../../src/core/base/limits.ts";
 import type { Operation } from "../../../src/core/kv/command.ts";
+import { ownerOf } from "../../../src/core/kv/shards/map.ts";
 import type { MethodName, RequestOf } from "../../../src/system/etcd-protocol/grpc-client.ts";
 
 export interface HttpRequest {
@@ -331,3 +332,63 @@ export const CASES: readonly Case[] = [
   ...Object.values(WRITES).flatMap((cases) => (typeof cases === "string" ? [] : cases)),
   ...READS,
 ];
+
+const SHARDED = "sharded/";
+
+/** Spreads a prefix over the groups, and returns the prefix of one tag in each. */
+export async function shard(admin: Client, groups: number): Promise<readonly string[]> {
+  await admin.shards.spread(SHARDED, groups);
+  const map = await admin.shards.settled();
+  const tags = keys(`${SHARDED}{`, 10_000).map((tag) => `${tag}}/`);
+  return [...new Map(tags.map((tag) => [ownerOf(map, Buffer.from(tag)), tag])).values()];
+}
+
+/** The heaviest cases, whose requests go to the groups in turn. The etcd API has no shards. */
+export function shardedCases(tags: readonly string[]): readonly Case[] {
+  let sent = 0;
+  const next = (name: string): string => `${tags[sent++ % tags.length]}${name}`;
+  const storedInEach = (name: string, count: number, value?: Uint8Array) => async (admin: Client) => {
+    for (const tag of tags) await stored(`${tag}${name}`, count, value)(admin);
+  };
+  return [
+    {
+      name: "put",
+      library: (client, options) => client.put(next("put"), VALUE, { ...options, previous: true }),
+    },
+    {
+      name: "put-all",
+      library: (client, options) =>
+        client.putAll(
+          keys(next(""), SLOT_KEYS_MAX).map((key) => [key, SHORT_VALUE] as const),
+          options,
+        ),
+    },
+    {
+      name: "txn-reads",
+      prepare: storedInEach("pair/", 2),
+      library: (client, options) =>
+        client.txn({ do: keys(next("pair/"), 2).map((get) => ({ get })) }, options),
+    },
+    {
+      name: "txn-appends",
+      prepare: storedInEach("log/", APPENDED, VALUE.subarray(10_000)),
+      library: (client, options) =>
+        client.txn(
+          { do: keys(next("log/"), APPENDED).map((modify) => ({ modify, op: "append", argument: "x" })) },
+          options,
+        ),
+    },
+    {
+      name: "txn-delete",
+      prepare: storedInEach("doomed/", DELETED),
+      library: (client, options) => client.txn({ do: [{ deletePrefix: next("doomed/") }] }, options),
+    },
+    {
+      name: "range",
+      // These keys sort first in their tag, so each group fills its page.
+      prepare: storedInEach("!/", 3),
+      library: (client, options) => client.range({ ...options, prefix: SHARDED, bytesMax: 2 ** 22 }),
+      http: () => ({ line: `GET /v1/kv?prefix=${SHARDED}&max_bytes=${2 ** 22}` }),
+    },
+  ];
+}

@@ -15,10 +15,10 @@ import {
 } from "../../framework/long-check.ts";
 import { childrenOf, usageOf } from "../../framework/processes/process-usage.ts";
 import type { Sighting } from "./bystander.ts";
-import { CASES, type Case } from "./cases.ts";
+import { CASES, type Case, shard, shardedCases } from "./cases.ts";
 import { SERVED, type Send, sendersOf } from "./senders.ts";
 
-const USAGE = `npm run check -- memory [--only CASE[:INTERFACE]]... [--seconds 2.5] [--node-mb 500] [--gateway-mb 600]
+const USAGE = `npm run check -- memory [--only CASE[:INTERFACE]]... [--groups 0] [--seconds 2.5] [--node-mb 500] [--gateway-mb 600]
 
 Sends the largest permitted form of each operation and read to three encrypted nodes: alone, then a
 thousand at once over one connection, and over many. A burst ends after --seconds. Then it kills the
@@ -26,7 +26,10 @@ nodes and starts them again. The check fails if a process exceeds its cap of ano
 if a request fails alone, or if another client loses its lease.
 
 The interfaces are library, http, grpc and json. The cases are:
-${CASES.map(({ name }) => name).join(", ")}`;
+${namesOf(CASES)}
+
+With --groups, each node is a member of that many shard groups, and these cases load them all at once:
+${namesOf(shardedCases([]))}`;
 
 const BURST = 1_000;
 const TIMEOUT_MS = 60_000;
@@ -40,6 +43,7 @@ const ROUNDS = [
 
 interface Settings {
   readonly only: readonly string[];
+  readonly groups: number;
   readonly seconds: number;
   readonly "node-mb": number;
   readonly "gateway-mb": number;
@@ -47,7 +51,7 @@ interface Settings {
 
 class Trial {
   readonly faults: string[] = [];
-  readonly peaks = { node: 0, gateway: 0 };
+  readonly peaks = { node: 0, gateway: 0, renewalMs: 0 };
   readonly #cluster: DevCluster;
   readonly #admin: Client;
   readonly #settings: Settings;
@@ -125,7 +129,8 @@ class Trial {
   async #judge(what: string, outcomes: string): Promise<void> {
     this.#bystander.postMessage("report");
     const [seen] = (await once(this.#bystander, "message")) as [Sighting];
-    console.log(`${what.padEnd(44)} node ${seen.node} MB, gateway ${seen.gateway} MB  ${outcomes}`);
+    console.log(`${what.padEnd(44)} ${summaryOf(seen)}  ${outcomes}`);
+    this.peaks.renewalMs = Math.max(this.peaks.renewalMs, seen.renewalMs);
     for (const kind of ["node", "gateway"] as const) {
       this.peaks[kind] = Math.max(this.peaks[kind], seen[kind]);
       if (seen[kind] > this.#settings[`${kind}-mb`])
@@ -137,15 +142,22 @@ class Trial {
   }
 }
 
+function namesOf(cases: readonly Case[]): string {
+  return cases.map(({ name }) => name).join(", ");
+}
+
+function summaryOf({ node, gateway, renewalMs }: Trial["peaks"]): string {
+  return `node ${node} MB, gateway ${gateway} MB, renewal ${renewalMs} ms`;
+}
+
 function tally(outcomes: readonly string[]): string {
   const counts = new Map<string, number>();
   for (const outcome of outcomes) counts.set(outcome, (counts.get(outcome) ?? 0) + 1);
   return [...counts].map(([outcome, count]) => `${outcome}: ${count}`).join(", ");
 }
 
-function check(settings: Settings): Promise<Faults> {
-  const { only } = settings;
-  const chosen = CASES.flatMap((one) =>
+function choose(cases: readonly Case[], { only }: Settings) {
+  return cases.flatMap((one) =>
     Object.entries(sendersOf(one))
       .filter(
         ([through]) =>
@@ -153,16 +165,22 @@ function check(settings: Settings): Promise<Faults> {
       )
       .map(([through, send]) => ({ one, through, send })),
   );
-  if (chosen.length === 0) throw new UsageError("--only names no case");
+}
+
+function check(settings: Settings): Promise<Faults> {
+  const { groups } = settings;
+  if (choose(groups > 0 ? shardedCases([]) : CASES, settings).length === 0)
+    throw new UsageError("--only names no case");
   return onScratchCluster(
     { name: "memory", nodes: 3, isEncrypted: true, hasEtcdApi: true },
     async (cluster) => {
       const admin = await openClient({ ...cluster.access, timeoutMs: TIMEOUT_MS });
       const trial = new Trial(cluster, admin, settings);
       try {
-        for (const { one, through, send } of chosen) await trial.run(one, through, send);
+        const cases = groups > 0 ? shardedCases(await shard(admin, groups)) : CASES;
+        for (const { one, through, send } of choose(cases, settings)) await trial.run(one, through, send);
         await trial.restart();
-        console.log(`peaks: node ${trial.peaks.node} MB, gateway ${trial.peaks.gateway} MB`);
+        console.log(`peaks: ${summaryOf(trial.peaks)}`);
         return trial.faults;
       } finally {
         admin.close();
@@ -172,5 +190,11 @@ function check(settings: Settings): Promise<Faults> {
   );
 }
 
-const options = { only: TEXTS, seconds: positive(2.5), "node-mb": whole(500), "gateway-mb": whole(600) };
+const options = {
+  only: TEXTS,
+  groups: whole(0, 0),
+  seconds: positive(2.5),
+  "node-mb": whole(500),
+  "gateway-mb": whole(600),
+};
 await runCheck({ usage: USAGE, options }, check);
