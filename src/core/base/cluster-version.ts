@@ -104,6 +104,8 @@ const RULES = {
   "one-range-limit": CLUSTER_0_13,
   /** Automatic placement does not repeat a move that an operator has canceled. */
   "held-placement": CLUSTER_0_13,
+  /** A gateway reports an etcd lock only as the last writer of its key, so a canceled call may remove a key that it rewrote. */
+  "confirmed-etcd-locks": CLUSTER_0_13,
 } as const satisfies Record<string, ClusterVersion>;
 
 /** Whether the rule applies at this version. A missing version defaults to the oldest. */

@@ -6,6 +6,7 @@ import { bytesOf } from "../../../src/client/arguments/key-bytes.ts";
 import { text } from "../../../src/client/text.ts";
 import { GatewayMemory } from "../../../src/core/admission/gateway-memory.ts";
 import { BOUNDS } from "../../../src/core/base/bounds.ts";
+import { CLUSTER_LATEST } from "../../../src/core/base/cluster-version.ts";
 import { pause } from "../../../src/core/calls/pause.ts";
 import { electionService } from "../../../src/gateway/etcd/services/election-service.ts";
 import { lockService } from "../../../src/gateway/etcd/services/lock-service.ts";
@@ -40,6 +41,7 @@ async function setUp(t: Test, seed: number) {
       ...gateway,
       crypto: new SystemCrypto(),
       bounds: BOUNDS,
+      clusterVersion: () => CLUSTER_LATEST,
       services: {},
       memory: new GatewayMemory(),
       resets: new Set<() => void>(),

@@ -1,5 +1,6 @@
 import { present } from "../../../core/base/assert.ts";
 import { concatBytes } from "../../../core/base/bytes.ts";
+import { hasRule } from "../../../core/base/cluster-version.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { DEFAULT_TIMEOUT_MS, RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../../core/base/limits.ts";
 import { LOST_PLACE, LockQueue, type QueueStore } from "../../../core/calls/lock-queue.ts";
@@ -19,6 +20,11 @@ import { View, type ViewCall } from "./view.ts";
 const DEFAULT_TTL_MS = 60_000;
 const PAGE = { kind: "range", limit: RANGE_PAGE_KEYS_MAX, bytesMax: RANGE_PAGE_BYTES_MAX } as const;
 
+export interface QueueApi extends EtcdApi {
+  /** Undefined until the node has reported it. */
+  readonly clusterVersion: () => number | undefined;
+}
+
 /** The queue of a lock or election, for one call. */
 export function queueOf(name: Uint8Array, api: EtcdApi, call: EtcdCall): LockQueue {
   call.memory.isStream = true;
@@ -28,15 +34,17 @@ export function queueOf(name: Uint8Array, api: EtcdApi, call: EtcdCall): LockQue
 /** Waits for a lock, or with a `value` for an election. A lease that has queued before keeps its place. */
 export async function win(
   { name, lease: named, value }: { name: Uint8Array; lease: bigint; value?: Uint8Array },
-  api: EtcdApi,
+  api: QueueApi,
   call: EtcdCall,
 ) {
   const lease = named || BigInt(randomLeaseId());
   const { leaseId } = leaseIdsOf(lease);
   if (named === 0n) await call.port.execute({ kind: "lease-grant", ttlMs: DEFAULT_TTL_MS, leaseId });
   const keys = named === 0n ? { key: etcdLockKey(name, lease) } : await unusedKey(name, lease, call);
+  const lastWriterReports = hasRule(api.clusterVersion(), "confirmed-etcd-locks");
   try {
-    const acquired = await queueOf(name, api, call).acquire({ ...keys, leaseId, value, signal: call.signal });
+    const contender = { ...keys, leaseId, value, lastWriterReports, signal: call.signal };
+    const acquired = await queueOf(name, api, call).acquire(contender);
     return { lease, ...present(acquired, "a wait without an end gets the lock") };
   } catch (error) {
     const isLost = error instanceof KvdError && error.failure.message === LOST_PLACE;

@@ -1,6 +1,7 @@
 import t, { type Test } from "tap";
 import { bytesOf } from "../../../../src/client/arguments/key-bytes.ts";
 import type { Client } from "../../../../src/client/client.ts";
+import { CLUSTER_0_12, CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
 import { win } from "../../../../src/gateway/etcd/services/queue.ts";
 import { sharedEtcdApi } from "../../../framework/etcd/shared-etcd-api.ts";
 import { textOf } from "../../../framework/etcd/watcher.ts";
@@ -125,12 +126,12 @@ t.test("the library and etcd's clients wait for each other", async (t) => {
 });
 
 /** A queue in virtual time, with the lease 1. */
-async function simulatedQueue(t: Test) {
+async function simulatedQueue(t: Test, version = CLUSTER_LATEST) {
   const api = await SimulatedEtcdApi.with(t);
   await api.ask("Lease.LeaseGrant", { ID: 1n, TTL: 600 });
   const { clock, timers } = api.cluster.seams();
   const lock = (call: ReturnType<typeof api.call>) =>
-    win({ name, lease: 1n }, { port: api.gateway.port, clock, timers }, call);
+    win({ name, lease: 1n }, { port: api.gateway.port, clock, timers, clusterVersion: () => version }, call);
   return { api, lock };
 }
 
@@ -165,3 +166,24 @@ t.test("a call that is canceled as it finds the lock free does not keep it", asy
   await t.rejects(api.wait(lock({ ...api.call(), signal: canceled.signal })), /canceled/);
   t.same(await api.contents(), []);
 });
+
+for (const [version, title, left] of [
+  [CLUSTER_LATEST, "leaves, although its turn has come meanwhile", undefined],
+  [CLUSTER_0_12, "stays while an older node may have reported the lock", 2],
+] as const)
+  t.test(`the key of a repeated call that is canceled ${title}`, async (t) => {
+    const { api, lock } = await simulatedQueue(t, version);
+    const { admin } = api.cluster;
+    await api.wait(admin.put("job/ff", ""));
+    await api.wait(admin.put(keyOf(1n), "", { leaseId: 1 }));
+    const canceled = new AbortController();
+    const ended = lock({ ...api.call(), signal: canceled.signal }).catch(String);
+    await api.cluster.runFor(500);
+    Object.assign(api.nodeStream, { flush() {} });
+    await api.wait(admin.delete("job/ff"));
+    canceled.abort();
+    Reflect.deleteProperty(api.nodeStream, "flush");
+    api.nodeStream.flush();
+    t.match(await api.wait(ended), /canceled/);
+    t.equal((await api.wait(admin.get(keyOf(1n)))).record?.version, left);
+  });
