@@ -113,7 +113,8 @@ security: auto
 # disk:
   # The disk space to keep free. Below this, a leader transfers leadership to a member that has space. If there is
   # none, it rejects writes that need space (no_space) but allows deletes that fit. Below a quarter of the reserve,
-  # a node stops storing data. Both conditions clear once you free space.
+  # a node stops storing data. Both conditions clear once you free space. A value that is too small for the
+  # node's own flushes grows with the data, up to 128MiB (256MiB with shards).
   # A size. Default: 256MiB; on a small disk, 5% of the disk, growing with the data.
   # reserve: 256MiB
 

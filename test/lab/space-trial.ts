@@ -1,3 +1,4 @@
+import { metricOf } from "../../src/core/base/metrics.ts";
 import { failureOfTrial } from "../../src/lab/bootstrap-trial.ts";
 import { demand } from "../../src/lab/oracles/violation.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
@@ -51,7 +52,11 @@ export class SpaceTrial {
     while (this.#keys * (this.#shape[0] + this.#shape[1]) < RESERVE_BYTES) await this.#write(lifetime);
     await ended(Promise.all(members.map(({ address }) => client.operator.shrink(address))));
     // A member that is much smaller than the others is left behind by their writes, as the fitness trial shows.
-    for (const { storage } of members) storage.fill(RESERVE_BYTES * (1.3 + random.fraction() / 4));
+    await this.#wait(FLUSHED_MS);
+    for (const member of members) {
+      const reserveBytes = metricOf(member.status()?.measures, "disk_reserve_bytes") ?? RESERVE_BYTES;
+      member.storage.fill(reserveBytes * (1.3 + random.fraction() / 4));
+    }
     await this.#wait(FLUSHED_MS);
     if (random.isLucky(0.5)) while ((await this.#write({})) === undefined) await this.#wait(200);
     const deletes = [

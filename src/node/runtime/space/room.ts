@@ -9,6 +9,8 @@ export const PAGE_FACTOR = 2;
 /** The default disk reserve, except on small disks. */
 export const RESERVE_BYTES = 256 * 1024 * 1024;
 const RESERVE_PART = 1 / 20;
+/** A flush takes its space at once, and has to leave enough for the log. So a configured reserve covers this many. */
+const RESERVE_FLUSHES = 2;
 
 export interface SpaceLimits {
   /** The disk reserve in bytes. Defaults to 5% of the disk plus space for a flush, at most 256 MiB. */
@@ -83,7 +85,10 @@ export function roomOf({ disk, logBytes, stateBytes, groups }: Measurements, lim
   const seen = (freeBytes: number, totalBytes: number, flushBytes = 0): SeenSpace => ({
     freeBytes,
     totalBytes,
-    reserveBytes: limits.reserveBytes ?? Math.min(RESERVE_BYTES, totalBytes * RESERVE_PART + flushBytes),
+    reserveBytes:
+      limits.reserveBytes === undefined
+        ? Math.min(RESERVE_BYTES, totalBytes * RESERVE_PART + flushBytes)
+        : Math.max(limits.reserveBytes, Math.min(RESERVE_BYTES, RESERVE_FLUSHES * flushBytes)),
   });
   // Pending writes use a file's free pages first. The file grows if those are not enough.
   const logLeft =
