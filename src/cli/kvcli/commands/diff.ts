@@ -10,6 +10,7 @@ import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { printForPeople, printResult, tableText } from "../../shared/program/output.ts";
 import type { Result, Text } from "../../shared/program/result.ts";
 import { ownPrefix } from "../../shared/session/session.ts";
+import { timeLimited } from "../../shared/session/time-limit.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { authorText } from "../data/change-lines.ts";
 import { withPrefixClient } from "../data/prefix-client.ts";
@@ -43,7 +44,7 @@ export const diffCommand: Command = {
     ["$0 diff app/ --from 14:00 --to 14:05", "between two local times"],
     ["$0 diff app/ --from 41 -o json", "print changes since revision 41 as JSON lines"],
   ],
-  run: diff,
+  run: timeLimited(diff),
 };
 
 /** Differences grouped by kind and by last author. */

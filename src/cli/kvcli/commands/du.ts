@@ -7,6 +7,7 @@ import { formatBytes } from "../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { ownPrefix } from "../../shared/session/session.ts";
+import { timeLimited } from "../../shared/session/time-limit.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { READ_OPTIONS, readOptionsOf } from "../data/data-options.ts";
@@ -45,7 +46,7 @@ export const duCommand: Command = {
     ["$0 du app/ -a -d 1", "show the largest keys and prefixes directly under app/"],
     ["$0 du --separator : -o json", "split keys such as user:42:name, and report exact byte counts"],
   ],
-  run: du,
+  run: timeLimited(du),
 };
 
 async function du(run: Run): Promise<Result> {

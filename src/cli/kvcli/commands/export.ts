@@ -5,6 +5,7 @@ import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { print } from "../../shared/program/output.ts";
 import { ownPrefix } from "../../shared/session/session.ts";
+import { timeLimited } from "../../shared/session/time-limit.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { PAGE_OPTIONS, pageOf, READ_OPTIONS, REVISION_OPTION, readOptionsOf } from "../data/data-options.ts";
@@ -27,7 +28,7 @@ export const exportCommand: Command = {
     ["$0 export app/ --after app/k >> app.jsonl", "resume an interrupted export after its last key"],
     ["$0 export app/ --rev 41", "export the keys as they were at revision 41"],
   ],
-  run: exportKeys,
+  run: timeLimited(exportKeys),
 };
 
 async function exportKeys(run: Run): Promise<ExitCode> {

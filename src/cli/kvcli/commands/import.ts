@@ -10,6 +10,7 @@ import type { Command, Run } from "../../shared/program/command.ts";
 import { warn } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
+import { timeLimited } from "../../shared/session/time-limit.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { FENCE_OPTION, fencedOptionsOf } from "../data/data-options.ts";
 import { FORMAT_OPTION, importSourceOf } from "../data/import-source.ts";
@@ -44,7 +45,7 @@ export const importCommand: Command = {
       "also reads CSV, etcdctl get --prefix '' -w json and redis-cli --csv HGETALL",
     ],
   ],
-  run: importKeys,
+  run: timeLimited(importKeys),
 };
 
 async function importKeys(run: Run): Promise<Result> {

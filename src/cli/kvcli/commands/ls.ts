@@ -6,6 +6,7 @@ import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { namedFormat, warn } from "../../shared/program/output.ts";
 import { ownPrefix } from "../../shared/session/session.ts";
+import { timeLimited } from "../../shared/session/time-limit.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { PAGE_OPTIONS, pageOf, READ_OPTIONS, REVISION_OPTION, readOptionsOf } from "../data/data-options.ts";
 import { type ItemView, printItems } from "../data/item-lines.ts";
@@ -39,7 +40,7 @@ export const lsCommand: Command = {
     ["$0 ls -l", "all keys, with details"],
     ["$0 ls -o jsonl", "one JSON object per line"],
   ],
-  run: ls,
+  run: timeLimited(ls),
 };
 
 async function ls(run: Run): Promise<ExitCode> {

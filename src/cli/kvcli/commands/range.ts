@@ -7,6 +7,7 @@ import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { ownPrefix } from "../../shared/session/session.ts";
+import { timeLimited } from "../../shared/session/time-limit.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { LIMIT_OPTION, limitOf, READ_OPTIONS, REVISION_OPTION, readOptionsOf } from "../data/data-options.ts";
 import { type ItemView, printItems } from "../data/item-lines.ts";
@@ -54,7 +55,7 @@ export const rangeCommand: Command = {
     ["$0 range app/ --limit 5 -o jsonl", "print five keys starting at app/ as JSON lines"],
     ["$0 range app/a app/n --rev 41", "read the range at revision 41, including keys deleted later"],
   ],
-  run: range,
+  run: timeLimited(range),
 };
 
 async function range(run: Run): Promise<ExitCode> {
@@ -109,7 +110,7 @@ export const countCommand: Command = {
     ["$0 count app/", "count the keys under app/"],
     ["$0 count app/ --rev 41", "count the keys at revision 41"],
   ],
-  run: count,
+  run: timeLimited(count),
 };
 
 async function count(run: Run): Promise<Result> {

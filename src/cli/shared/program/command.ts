@@ -80,6 +80,8 @@ export interface Run {
   readonly argv: readonly string[];
   /** The script or prompt session this command belongs to, if any. */
   readonly session?: Session;
+  /** Fires when the whole command has used up its `--timeout`. See `timeLimited`. */
+  readonly timeUp?: AbortSignal;
 }
 
 /** A command, a group of subcommands when it has `commands`, or both. */

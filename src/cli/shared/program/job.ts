@@ -22,7 +22,8 @@ export async function runJob<T>(
     warn(run, withHint(message, hint));
   };
   try {
-    return await work({ signal: interruption.signal, onProgress, onNote }, () => progress.clear());
+    const signal = run.timeUp ? AbortSignal.any([interruption.signal, run.timeUp]) : interruption.signal;
+    return await work({ signal, onProgress, onNote }, () => progress.clear());
   } catch (error) {
     const { status } = interruption;
     throw status === undefined ? error : new Interrupted(`interrupted; ${consequence}`, status, error);

@@ -40,7 +40,9 @@ export async function withClient<T>(run: Run, use: (client: Client) => Promise<T
   };
   if (run.session !== undefined) return withShared(run.session, options, checked);
   const client = await openAccess(options);
+  run.timeUp?.addEventListener("abort", () => client.close());
   try {
+    run.timeUp?.throwIfAborted();
     return await checked(client);
   } finally {
     client.close();

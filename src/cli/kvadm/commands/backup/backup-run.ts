@@ -32,6 +32,7 @@ import { hintedMessage } from "../../../shared/program/hints.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
+import { timeLimited } from "../../../shared/session/time-limit.ts";
 import { inNodeDirectory } from "../../../shared/settings/denied-file.ts";
 import { refuseRemote } from "../../../shared/syntax/backup-options.ts";
 import { repeatDuring, Uploads } from "./backup-uploads.ts";
@@ -94,7 +95,7 @@ export const runBackup: Command = {
       "keep an off-site copy",
     ],
   ],
-  run: backUp,
+  run: timeLimited(backUp),
 };
 
 async function backUp(run: Run): Promise<Result> {

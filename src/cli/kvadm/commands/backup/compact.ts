@@ -12,6 +12,7 @@ import type { ExitCode } from "../../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { printResult, warn } from "../../../shared/program/output.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { timeLimited } from "../../../shared/session/time-limit.ts";
 import { askNamedGroup } from "../../shards/group-option.ts";
 import { compactFiles } from "./compact-files.ts";
 import { compactHistory, NOW, refuseMalformed, savedRevision } from "./compact-history.ts";
@@ -56,7 +57,7 @@ export const compactCommand: Command = {
     ["$0 compact --history 10m --keep 0", "keep ten minutes of history and reclaim disk space"],
     ["$0 compact --history 41", "keep history from revision 42"],
   ],
-  run: compact,
+  run: timeLimited(compact),
 };
 
 async function compact(run: Run): Promise<ExitCode> {

@@ -19,6 +19,7 @@ import { print } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { isEncrypted } from "../../../shared/session/cluster-access.ts";
 import { endpointsOf, namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { timeLimited } from "../../../shared/session/time-limit.ts";
 import { refuseRemote } from "../../../shared/syntax/backup-options.ts";
 import { snapshotProblem } from "../../../shared/syntax/snapshot-input.ts";
 
@@ -53,7 +54,7 @@ export const saveSnapshot: Command = {
     ["$0 snapshot save - --max-age 1h | gzip > kvd.snap.gz", "accept a snapshot up to an hour old"],
     ["$0 snapshot save etcd.db --format etcd", "save a snapshot that etcd can restore"],
   ],
-  run: save,
+  run: timeLimited(save),
 };
 
 async function save(run: Run): Promise<Result> {
