@@ -359,7 +359,7 @@ export function shardedCases(tags: readonly string[]): readonly Case[] {
       name: "put-all",
       library: (client, options) =>
         client.putAll(
-          keys(next(""), SLOT_KEYS_MAX).map((key) => [key, SHORT_VALUE] as const),
+          keys(next(""), SLOT_KEYS_MAX).map((key) => [key, SHORT_VALUE.slice(key.length)] as const),
           options,
         ),
     },
