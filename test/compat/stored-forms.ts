@@ -1,13 +1,15 @@
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import protobuf from "protobufjs";
-import { ROOT_GROUP, slot } from "../../src/core/base/ids.ts";
+import { type GroupId, ROOT_GROUP, slot } from "../../src/core/base/ids.ts";
 import { ROLES } from "../../src/core/kv/access/principal.ts";
 import { AUDIT_KINDS } from "../../src/core/kv/audit/entry.ts";
 import type { ChangeRecord } from "../../src/core/kv/history/change-record.ts";
 import { encodeEvents } from "../../src/core/kv/history/event-layout.ts";
 import { OPERATIONS } from "../../src/core/kv/operations/all.ts";
+import { FRESH_META, type MachineMeta } from "../../src/core/kv/state.ts";
 import { decodeBatch } from "../../src/core/wire/commands/command-codec.ts";
+import { StateRows } from "../../src/lab/oracles/state-rows.ts";
 import { LoneReplica } from "../../src/lab/shards/lone-replica.ts";
 import { RECORD_TYPE } from "../../src/node/storage/format/record.ts";
 import { LOG_TABLES, SNAPSHOT_TABLES, STATE_TABLES } from "../../src/node/storage/format/schema.ts";
@@ -48,8 +50,11 @@ export function* storedNames(): Iterable<string> {
 }
 
 /** Executes a log. Each slot gives its operations, and a hash of the very bytes of its rows and its mark. */
-export function storedDigests(batches: readonly string[]): readonly string[] {
-  const replica = new LoneReplica(ROOT_GROUP, crypto);
+export function storedDigests(
+  batches: readonly string[],
+  { group = ROOT_GROUP, meta = FRESH_META }: { group?: GroupId; meta?: MachineMeta } = {},
+): readonly string[] {
+  const replica = new LoneReplica(group, crypto, Object.assign(new StateRows(), { meta }));
   return batches.map((text) => {
     const batch = decodeBatch(new Uint8Array(Buffer.from(text, "base64")));
     if (typeof batch === "string") return batch;

@@ -108,8 +108,10 @@ const RULES = {
   "confirmed-etcd-locks": CLUSTER_0_13,
 } as const satisfies Record<string, ClusterVersion>;
 
+export type Rule = keyof typeof RULES;
+
 /** Whether the rule applies at this version. A missing version defaults to the oldest. */
-export function hasRule(version: number | undefined, rule: keyof typeof RULES): boolean {
+export function hasRule(version: number | undefined, rule: Rule): boolean {
   return (version ?? CLUSTER_0_2) >= RULES[rule];
 }
 

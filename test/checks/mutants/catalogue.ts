@@ -16,6 +16,7 @@ import { MEMBERSHIP_MUTANTS } from "./membership-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { OVERLOAD_MUTANTS } from "./overload-mutants.ts";
 import { QUORUM_MUTANTS } from "./quorum-mutants.ts";
+import { REPLAY_MUTANTS } from "./replay-mutants.ts";
 import { SERVICE_MUTANTS } from "./service-mutants.ts";
 import { SHARD_MUTANTS } from "./shard-mutants.ts";
 import { SHARED_VOTE_MUTANTS } from "./shared-vote-mutants.ts";
@@ -33,6 +34,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...LOG_MUTANTS,
   ...LEADING_MUTANTS,
   ...STATE_MUTANTS,
+  ...REPLAY_MUTANTS,
   ...JOURNAL_MUTANTS,
   ...STORAGE_MUTANTS,
   ...BACKUP_MUTANTS,
