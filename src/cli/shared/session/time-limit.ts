@@ -1,5 +1,6 @@
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
+import { SystemTimers } from "../../../system/io/system-timers.ts";
 import type { Command } from "../program/command.ts";
 import { timeoutOf } from "./session.ts";
 
@@ -15,7 +16,9 @@ type Handler = NonNullable<Command["run"]>;
 export function timeLimited(handler: Handler): Handler {
   return async (run) => {
     if (!run.args.has("timeout") || run.args.flag("follow") || run.session !== undefined) return handler(run);
-    const timeUp = AbortSignal.timeout(timeoutOf(run) + GRACE_MS);
+    const limit = new AbortController();
+    const timeUp = limit.signal;
+    const timer = new SystemTimers().after(timeoutOf(run) + GRACE_MS, () => limit.abort());
     try {
       return await handler({ ...run, timeUp });
     } catch (cause) {
@@ -27,6 +30,8 @@ export function timeLimited(handler: Handler): Handler {
         `not finished after ${run.args.text("timeout")}${partly}; repeat it with a longer --timeout, or none`,
         { reason: partly ? "unknown" : "notApplied", code: "timeout", cause },
       );
+    } finally {
+      timer.cancel();
     }
   };
 }
