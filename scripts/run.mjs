@@ -139,20 +139,10 @@ const PROGRAMS = {
   },
 };
 
-/** Benchmarks that the manual of an earlier release names. */
-const REMOVED_BENCHES = {
-  alone: "use `npm run bench -- --nodes 1 --encrypted` to measure a single node",
-  scale: "use `npm run bench -- groups` and `npm run bench -- growth` to measure many groups and nodes",
-};
-
 const [kind, ...words] = process.argv.slice(2);
 const isNamed = words.length > 0 && !words[0].startsWith("-");
 const [name, ...args] = isNamed ? words : [kind === "bench" ? "cluster" : undefined, ...words];
 
-if (kind === "bench" && Object.hasOwn(REMOVED_BENCHES, name)) {
-  console.error(`The benchmark "${name}" was removed: ${REMOVED_BENCHES[name]}.`);
-  process.exit(2);
-}
 if (!Object.hasOwn(PROGRAMS[kind], name)) {
   const lines = Object.entries(PROGRAMS[kind]).map(([known, [, job]]) => `  ${known.padEnd(20)}${job}`);
   const list = `npm run ${kind} -- NAME [flags]\n\n${lines.join("\n")}`;

@@ -287,9 +287,7 @@ export class Client {
   }
 
   /**
-   * Atomically deletes all keys in a range. Under a sharded prefix, the delete is atomic per group. If any member
-   * runs a release before 0.5.0, it proceeds in batches of 10,000 keys, and a failure leaves earlier batches
-   * applied.
+   * Atomically deletes all keys in a range. Under a sharded prefix, the delete is atomic per group.
    */
   async deleteRange(options: DeleteRangeOptions): Promise<DeleteRangeReply> {
     return deleteRange(ownCopy(options), {

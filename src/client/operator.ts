@@ -134,7 +134,7 @@ export class Operator {
     return (await compactHistory(this.#caller, revision, options)).compacted;
   }
 
-  /** Returns the size of the group's history on a node, and why it is retained. Undefined for nodes before 0.7.0. */
+  /** Returns the size of the group's history on a node, and why it is retained. */
   async historyReport(address: Address, options: RequestOptions = {}): Promise<HistoryReport | undefined> {
     return (await this.#ask(nodeAt(address), { kind: "age", ageMs: 0 }, options)).history;
   }

@@ -130,8 +130,6 @@ function judge(world: SwarmWorld, size: RunSize): void {
   world.snapshots.finish(world.history);
   world.cluster.finish();
   world.deliveries.finish(world.healedMs);
-  const { repeatsAcrossUpgrade } = world.cluster;
-  if (repeatsAcrossUpgrade > 0) world.trace.count("situation:repeat-across-upgrade", repeatsAcrossUpgrade);
   const { acknowledgedWrites } = world.history.counts;
   demand(
     acknowledgedWrites > 0 && world.slots.learned > 0,

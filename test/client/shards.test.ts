@@ -1,6 +1,5 @@
 import t from "tap";
 import { Caller } from "../../src/client/calls/caller.ts";
-import { failure, KvdError } from "../../src/core/base/errors.ts";
 import { keyText } from "../../src/core/kv/key-text.ts";
 import { KeyedCluster } from "../framework/simulation/keyed-cluster.ts";
 
@@ -28,13 +27,7 @@ t.test("requests that need a total order or lack a group's revision are refused"
   t.same(await keysLeft(), KEYS);
 });
 
-t.test("if groups refuse clear-range, a delete runs in steps and stays within its range", async (t) => {
-  const { change } = Caller.prototype;
-  t.capture(Caller.prototype, "change", async function (this: Caller, ...asked: Parameters<typeof change>) {
-    if (asked[0]().kind === "clear-range")
-      throw new KvdError(failure("bad_request", "not_applied", "finish the upgrade"));
-    return change.apply(this, asked);
-  });
+t.test("a delete across groups stays within its range and its limit", async (t) => {
   t.match(await cluster.ended(client.deleteRange({ start: "t", end: "w", limit: 4 })), {
     count: 4,
     more: true,

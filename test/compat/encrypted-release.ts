@@ -5,7 +5,7 @@ import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVCLI } from "../../src/cli/kvcli.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
-import { CLUSTER_0_5, type ClusterVersion } from "../../src/core/base/cluster-version.ts";
+import { CLUSTER_FLOOR } from "../../src/core/base/cluster-version.ts";
 import { formatEndpoint } from "../../src/core/base/text/endpoint-text.ts";
 import { until } from "../framework/until.ts";
 import { addressOf, at, withoutTtl, withReleasedFiles } from "./released-files.ts";
@@ -16,8 +16,6 @@ import { addressOf, at, withoutTtl, withReleasedFiles } from "./released-files.t
  */
 interface Release {
   readonly format: number;
-  /** The version that the cluster has, or reaches by itself; that of 0.5.0 by default. */
-  readonly clusterVersion?: ClusterVersion;
   /** A key with three changes in the history; `app/item-3` by default. */
   readonly changedKey?: string;
   /** More than 1 if the release has left a gap in the backup. */
@@ -81,7 +79,7 @@ export function opensWhole(t: Test, release: Release): Promise<void> {
       await release.checkMore(t, { client, withKey });
       await until(
         "the cluster version rises",
-        async () => (await client.status(first)).clusterVersion === (release.clusterVersion ?? CLUSTER_0_5),
+        async () => (await client.status(first)).clusterVersion === CLUSTER_FLOOR,
       );
       t.match(await admin(KVADM, "check"), { status: 0 });
     });

@@ -1,11 +1,9 @@
 import t from "tap";
-import { CLUSTER_0_6 } from "../../src/core/base/cluster-version.ts";
 import { opensWhole } from "./encrypted-release.ts";
 
 t.test("all that 0.6.0 stored opens whole", { timeout: 300_000 }, (t) =>
   opensWhole(t, {
     format: 22,
-    clusterVersion: CLUSTER_0_6,
     changedKey: "pages/changed",
     lastWrites: [5, 6],
     savedWrites: [3, 4],

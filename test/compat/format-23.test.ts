@@ -1,12 +1,10 @@
 import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
-import { CLUSTER_0_8 } from "../../src/core/base/cluster-version.ts";
 import { opensWhole } from "./encrypted-release.ts";
 
 t.test("all that 0.8.0 stored opens whole", { timeout: 300_000 }, (t) =>
   opensWhole(t, {
     format: 23,
-    clusterVersion: CLUSTER_0_8,
     changedKey: "pages/changed",
     lastWrites: [7, 8],
     savedWrites: [5, 6],

@@ -1,12 +1,10 @@
 import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
-import { CLUSTER_0_9 } from "../../src/core/base/cluster-version.ts";
 import { opensWhole } from "./encrypted-release.ts";
 
 t.test("all that 0.9.0 stored opens whole", { timeout: 300_000 }, (t) =>
   opensWhole(t, {
     format: 24,
-    clusterVersion: CLUSTER_0_9,
     changedKey: "pages/changed",
     lastWrites: [9, 10],
     savedWrites: [7, 8],

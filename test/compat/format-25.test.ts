@@ -1,13 +1,11 @@
 import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVCLI } from "../../src/cli/kvcli.ts";
-import { CLUSTER_0_12 } from "../../src/core/base/cluster-version.ts";
 import { opensWhole } from "./encrypted-release.ts";
 
 t.test("all that 0.12.0 stored opens whole", { timeout: 300_000 }, (t) =>
   opensWhole(t, {
     format: 25,
-    clusterVersion: CLUSTER_0_12,
     changedKey: "pages/changed",
     lastWrites: [11, 12],
     savedWrites: [9, 10],

@@ -2,7 +2,7 @@
 
 import { createHash } from "node:crypto";
 import t from "tap";
-import { batchesOf, OLD_LOGS, type OldLog } from "./old-logs.ts";
+import { batchesOf, OLD_LOGS, type OldLog } from "../framework/fixtures/old-logs.ts";
 import { storedDigests } from "./stored-forms.ts";
 
 for (const [rule, log] of Object.entries<OldLog>(OLD_LOGS))

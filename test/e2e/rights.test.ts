@@ -39,24 +39,10 @@ async function administer(t: Test, cluster: DevCluster, directory: string): Prom
   const run = (program: "kvcli" | "kvadm", ...args: readonly string[]) =>
     runProgram(program, [...args, ...at], { timeoutMs: 60_000 });
   const keyFile = join(directory, "app.key");
-  await asAdmin(
-    cluster,
-    "key",
-    "create",
-    "--id",
-    "app",
-    "--prefix",
-    "app/",
-    "--format",
-    "1",
-    "--out",
-    keyFile,
-  );
+  await asAdmin(cluster, "key", "create", "--id", "app", "--prefix", "app/", "--out", keyFile);
   const rotate = (...options: string[]) =>
     asAdmin(cluster, "key", "rotate", "app", "--out", keyFile, ...options);
-  t.match(await rotate("--format", "1"), { stderr: /has format 1/ });
   await rotate();
-  t.match(await asAdmin(cluster, "key", "ls"), { stdout: /^app .* 2$/m }, "a rotation gives the safe format");
   t.match(await run("kvcli", "ls", "--key-file", keyFile), { status: 0, stdout: /^app\/a\n$/ });
   t.match(await run("kvcli", "ls"), { status: 5, stderr: /--context/ });
   const asRoot = [

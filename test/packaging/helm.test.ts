@@ -158,7 +158,6 @@ t.test("only the guide's names are required, and only of the user's certificate"
   const own = "tls.existingSecret=own,tls.extraHosts={kvd.example}";
   t.strictSame(tlsOf(own).requiredHosts, ["kvd.store.svc", "kvd-0.kvd-peers.store.svc.cluster.local"]);
   t.strictSame(tlsOf(own, { "tls.required_hosts": "other" }).requiredHosts, ["other"]);
-  t.equal(serverVariablesOf(own)["KVD_SERVER_TLS_REQUIRED_HOSTS"], undefined, "0.10.0 would not start");
   t.notMatch(template("tls.extraHosts={kvd.example}").stdout, "REQUIRED_HOSTS");
 });
 

@@ -71,8 +71,6 @@ cli/kvadm/members/replacement.ts:
   message: the wanted membership holds; --if-missing is given, or the audit trail no longer has the old name
 cli/kvadm/secrets/admin-files.ts:
   --host omits: the operator has listed the hosts
-cli/kvadm/secrets/issued-key.ts:
-  this key has format 1: --format 1 asks for that, or a member cannot verify another
 cli/kvadm/secrets/replaced-file.ts:
   held another secret: the file is written as asked, and the old secret is kept
 cli/kvadm/shards/map-edit.ts:
@@ -141,7 +139,6 @@ tools/backup/restore/tallies.ts:
   unrelated or diverged histories: every change is counted
 tools/backup/run/cycles.ts:
   generations of other jobs: they are kept
-  until all members run 0.4.0: older nodes provide no more
   error.message: a full backup is postponed, and incremental backups continue
 tools/backup/run/disk-room.ts:
   ${allowed}: the last restorable generation is kept despite --keep-size

@@ -60,8 +60,7 @@ spec:
             {{- if .Values.tls.existingSecret }}
             - { name: KVD_SERVER_TLS_CERT, value: /etc/kvd/tls/tls.crt }
             - { name: KVD_SERVER_TLS_KEY, value: /etc/kvd/tls/tls.key }
-            # Not a KVD_SERVER_ variable, which an image of 0.10.0 would reject.
-            - name: KVD_REQUIRED_HOSTS
+            - name: KVD_SERVER_TLS_REQUIRED_HOSTS
               value: "{{ include "kvd.fullname" . }}.{{ .Release.Namespace }}.svc,$(KVD_SERVER_NAME).{{ include "kvd.peers" . }}"
             {{- if .Values.tls.trustClientCertificates }}
             - { name: KVD_SERVER_TLS_CA, value: /etc/kvd/tls/ca.crt }

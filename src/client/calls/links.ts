@@ -113,8 +113,6 @@ export class Links implements LinkHandler {
   readonly #transport: TransportService;
   readonly #byLink = new Map<LinkId, KnownNode>();
   readonly #names: HostNames;
-  /** Nodes that may be older than 0.3.0. They authenticate a client by its verifier alone, without a key pair. */
-  readonly #mayBeOlder = new Set<KnownNode>();
   /** Links established before bootstrap, whose welcome message did not identify a history. */
   readonly #early = new Set<LinkId>();
   readonly #connectFromMs: number;
@@ -207,7 +205,7 @@ export class Links implements LinkHandler {
     }
     // A node would reject a mismatched id without reporting its lineage.
     const hello = encodeHello({ kind: "client", clusterId: EMPTY_BYTES });
-    const link = this.#transport.connect(at, hello, nowMs, this.#credentialsFor(node));
+    const link = this.#transport.connect(at, hello, nowMs, this.#credentials);
     node.phase = { kind: "opening", link, sinceMs: nowMs };
     this.#byLink.set(link, node);
     this.flushSoon();
@@ -376,7 +374,6 @@ export class Links implements LinkHandler {
     if (isOverloaded) this.#onWait(node, link, 0);
     node.refusals = 0;
     node.obstacle = undefined;
-    this.#mayBeOlder.delete(node);
     node.quietSinceMs = nowMs;
     if (reply.pending !== undefined) this.#early.add(link);
     this.#learn(reply, node, nowMs);
@@ -410,10 +407,8 @@ export class Links implements LinkHandler {
     if (node === undefined) return;
     const isForeign = reason === "hint" && isOfOtherCluster(detail, this.clusterId);
     if (reason === "hint" && !isForeign && this.#takeNewKey()) return;
-    const isWorthRetry = !this.#mayBeOlder.delete(node) && this.#isOlder(reason, detail);
-    if (isWorthRetry) this.#mayBeOlder.add(node);
     // A node closes a link that has reached its maximum age, and accepts a new one at once.
-    if (isWorthRetry || reason === "closed_by_peer") return this.#forget(node, link, 0);
+    if (reason === "closed_by_peer") return this.#forget(node, link, 0);
     if (reason === "no_answer" || reason === "silent") this.#names.invalidate(node.address);
     if (reason === "refused") this.#noteRefusal(node, `refused: ${refusalText(detail)}`);
     if (reason === "hint") this.#noteRefusal(node, hintText(detail));
@@ -474,22 +469,6 @@ export class Links implements LinkHandler {
     for (const node of this.#directory.nodes()) node.refusals = 0;
     for (const [link, node] of [...this.#byLink]) this.#close(node, link, 0);
     return true;
-  }
-
-  #credentialsFor(node: KnownNode): Credentials | undefined {
-    const credentials = this.#credentials;
-    const isWithoutPair = credentials?.kind === "principal" && this.#mayBeOlder.has(node);
-    return isWithoutPair ? { ...credentials, pair: undefined } : credentials;
-  }
-
-  /**
-   * Whether this is how an older node refuses a key pair. Forging this refusal cannot downgrade a link, because a newer
-   * node still requires the key pair.
-   */
-  #isOlder(reason: DownReason, detail: Uint8Array): boolean {
-    const credentials = this.#credentials;
-    const hasPair = credentials?.kind === "principal" && credentials.pair !== undefined;
-    return hasPair && reason === "hint" && detail[0] === HINT.wrongSecret;
   }
 
   /**

@@ -1,3 +1,4 @@
+import { assert } from "../../core/base/assert.ts";
 import { compareBytes } from "../../core/base/bytes.ts";
 import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
 import { haveSameValue } from "../../core/kv/history/past-differences.ts";
@@ -97,13 +98,11 @@ export class Diff implements AsyncIterable<Difference> {
     const revision = revisionIn(this.to, share.group);
     const read = async (start: Uint8Array) => {
       const question = { kind: "range", start, end, since, revision, ...size } as const;
-      const { body, servedBy }: Reply = await this.#source.caller
+      const { body }: Reply = await this.#source.caller
         .ask({ kind: "replica", ...routing }, question, requestOptionsOf(this.#options))
         .catch(throwMoved);
-      if (body.kind === "history") return body;
-      throw misuse(
-        `${servedBy} runs a version before 0.3.0, which cannot compare revisions; finish the upgrade`,
-      );
+      assert(body.kind === "history", "a range with `since` is answered with changes");
+      return body;
     };
     for (let next = revision === 0 ? undefined : read(first); next !== undefined; ) {
       const { events, nextKey }: Awaited<typeof next> = await next;

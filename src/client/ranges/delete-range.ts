@@ -1,6 +1,6 @@
 import { hasCode, KvdError } from "../../core/base/errors.ts";
 import { SLOT_KEYS_MAX, TXN_KEYS_MAX } from "../../core/base/limits.ts";
-import { clearOperation, clearOrStep } from "../../core/calls/clear.ts";
+import { clearOperation } from "../../core/calls/clear.ts";
 import type { IdOptions } from "../../core/calls/request-id.ts";
 import type { Extent } from "../../core/kv/arguments/operation-parts.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
@@ -45,8 +45,6 @@ class RangeDelete {
   readonly #interval: KeyInterval;
   readonly #limit: number;
   readonly #endMs: number;
-  /** Number of keys deleted by earlier steps. */
-  #count = 0;
 
   constructor(options: DeleteRangeOptions, limit: number, source: DeleteSource) {
     this.#options = options;
@@ -62,18 +60,13 @@ class RangeDelete {
     const isNamed = (requestId ?? identity) !== undefined;
     // A caller may retry such a delete under its request id, so every attempt by any release needs the same content.
     const isOneStep = expectedCount !== undefined || (this.#limit <= SLOT_KEYS_MAX && stepKeys === undefined);
-    const step = (id: IdOptions) => this.#step(id);
     try {
-      const first = await (isOneStep ? step(named) : clearOrStep(named, (id) => this.#clear(id), step));
-      let last = first;
-      while (last.kind === "delete-range" && last.more && this.#count < this.#limit && !isNamed)
-        last = await step({});
-      const { count: _, kind: __, ...reply } = last;
-      return { ...reply, count: this.#count, before: revisionBefore(first) };
+      const { kind: _, ...reply } = await (isOneStep ? this.#step(named) : this.#clear(named));
+      return { ...reply, before: revisionBefore(reply) };
     } catch (error) {
       // Fences and request IDs are scoped to a single group.
       if (hasCode(error, "cross_shard") && !isNamed && fence === undefined) return this.#spread();
-      throw afterSteps(error, this.#count);
+      throw error;
     }
   }
 
@@ -84,7 +77,6 @@ class RangeDelete {
       () => fenced(operation, options),
       this.#request(id),
     );
-    this.#count = reply.count;
     if (lastKey !== undefined) await this.#awaitRemoval(lastKey);
     return reply;
   }
@@ -99,19 +91,17 @@ class RangeDelete {
     await this.#source.get(lastKey, { timeoutMs, ...(signal && { signal }) }).catch(() => undefined);
   }
 
-  /** Deletes as many of the remaining keys as fit in one slot. */
-  async #step(id: IdOptions) {
+  /** Deletes keys that fit in one slot. */
+  #step(id: IdOptions) {
     const options = this.#options;
     const extent: Extent =
       options.expectedCount === undefined
-        ? { kind: "up-to", keys: Math.min(SLOT_KEYS_MAX, this.#limit - this.#count) }
+        ? { kind: "up-to", keys: this.#limit }
         : { kind: "exactly", keys: options.expectedCount };
-    const reply = await this.#source.caller.change<"delete-range">(
+    return this.#source.caller.change<"delete-range">(
       () => fenced({ kind: "delete-range", ...this.#interval, extent }, options),
       this.#request(id),
     );
-    this.#count += reply.count;
-    return reply;
   }
 
   async #spread(): Promise<DeleteRangeReply> {
@@ -119,23 +109,22 @@ class RangeDelete {
     const spread = this.#source.spread(this.#request());
     const reply = await spread
       .run(this.#interval, {
-        limit: this.#limit - this.#count,
+        limit: this.#limit,
         isExact: expectedCount !== undefined,
         stepKeys,
       })
       .catch((error: unknown) => {
-        throw afterSteps(error, this.#count + spread.count);
+        throw afterSteps(error, spread.count);
       });
     await Promise.all(spread.lastKeys.map((key) => this.#awaitRemoval(key)));
-    return { ...reply, count: this.#count + reply.count };
+    return reply;
   }
 
   #request(id: IdOptions = {}): ChangeOptions {
     const { requester, signal } = this.#options;
     return {
       timeoutMs: Math.max(1, this.#endMs - this.#source.nowMs()),
-      // A busy client drops the requests of a disconnected requester, which would leave the range half deleted.
-      requester: this.#count === 0 ? requester : undefined,
+      requester,
       ...(signal === undefined ? {} : { signal }),
       ...id,
     };
@@ -154,7 +143,7 @@ function limitOf({ expectedCount, limit, stepKeys }: DeleteRangeOptions): number
   return keys;
 }
 
-/** Earlier steps have deleted keys, so the outcome must not be `not_applied`. */
+/** Other groups have deleted keys, so the outcome must not be `not_applied`. */
 function afterSteps(error: unknown, count: number): unknown {
   if (count === 0 || !(error instanceof KvdError)) return error;
   const { failure } = error;

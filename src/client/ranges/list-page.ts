@@ -1,8 +1,8 @@
+import { present } from "../../core/base/assert.ts";
 import { RANGE_PAGE_BYTES_MAX } from "../../core/base/limits.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import type { EtcdPage, RangeItem } from "../../core/wire/reply-messages.ts";
 import { consistencyOf, readTarget } from "../arguments/freshness.ts";
-import { misuse } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import type { Caller } from "../calls/caller.ts";
 import type { ReadOptions } from "../options.ts";
@@ -41,9 +41,7 @@ export async function listPage(caller: Caller, query: ListQuery, options: ReadOp
   const { items, etcdPage, more, counted, nextKey: start } = reply.body;
   const page = { items, ...(etcdPage && { etcdPage }), more, revision: reply.revision };
   if (query.alsoCounts === undefined) return { ...page, count: 0, readAt: query.revision ?? 0, oldest: 0 };
-  if (counted === undefined)
-    throw misuse(`${reply.servedBy} cannot return a count with a page; upgrade it to 0.4.0`);
-  const { keys, revision, oldest = 0 } = counted;
+  const { keys, revision, oldest = 0 } = present(counted, "a node counts when it is asked to");
   const { end } = query.alsoCounts;
   const rest = start && (await countKeys(caller, { ...options, start, ...(end && { end }), revision }));
   return { ...page, count: keys + (rest?.count ?? 0), readAt: revision, oldest };

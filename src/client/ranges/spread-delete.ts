@@ -1,12 +1,9 @@
 import { keyAfter } from "../../core/base/bytes.ts";
 import { hasCode, KvdError } from "../../core/base/errors.ts";
-import type { GroupId } from "../../core/base/ids.ts";
 import { SLOT_KEYS_MAX } from "../../core/base/limits.ts";
 import { encodeShape } from "../../core/base/shape.ts";
-import { clearOperation, clearOrStep } from "../../core/calls/clear.ts";
+import { clearOperation } from "../../core/calls/clear.ts";
 import { pause } from "../../core/calls/pause.ts";
-import type { IdOptions } from "../../core/calls/request-id.ts";
-import type { OperationOf } from "../../core/kv/command.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { wrongCount } from "../../core/kv/operations/delete-range.ts";
 import { SCOPE } from "../../core/kv/shards/shard.ts";
@@ -122,67 +119,27 @@ export class SpreadDelete {
   }
 
   async #deleteShare(share: Share, { limit, stepKeys }: SpreadExtent): Promise<Section[]> {
-    let start: Uint8Array | undefined = share.start;
+    if (this.count >= limit) return [];
+    const { group, scope } = share;
+    const extent = { limit: limit - this.count, stepKeys, scope: scope && encodeShape(SCOPE, scope) };
     try {
-      if (this.count >= limit) return [];
-      const stepLimit = (): number => Math.min(SLOT_KEYS_MAX, limit - this.count);
-      start = await clearOrStep(
-        {},
-        (id) => this.#clear(share, { limit: limit - this.count, stepKeys }, id),
-        (id) => this.#step(share, stepLimit(), id),
-      );
-      while (start !== undefined && this.count < limit)
-        start = await this.#step({ ...share, start }, stepLimit());
+      const reply = await this.#caller
+        .in(group)
+        .change<"clear-range">(() => clearOperation(share, extent), this.#deadline.concurrentRequest);
+      this.#last = reply;
+      this.count += reply.count;
+      this.#before[group] = Math.min(this.#before[group] ?? Number.POSITIVE_INFINITY, revisionBefore(reply));
+      if (reply.lastKey !== undefined) this.lastKeys.push(reply.lastKey);
       return [];
     } catch (error) {
       this.#isDoubtful ||= error instanceof KvdError && error.failure.outcome === "unknown";
       if (!hasCode(error, "moved") && !hasCode(error, "cross_shard")) throw error;
-      return start === undefined ? [] : [{ ...share, start }];
+      return [share];
     }
-  }
-
-  /** Like `#step`, but runs to completion. */
-  async #clear(share: Share, extent: Omit<SpreadExtent, "isExact">, id: IdOptions): Promise<undefined> {
-    const operation = clearOperation(share, {
-      ...extent,
-      scope: share.scope && encodeShape(SCOPE, share.scope),
-    });
-    const { lastKey } = await this.#send(operation, share.group, id);
-    if (lastKey !== undefined) this.lastKeys.push(lastKey);
-  }
-
-  /** Returns the key at which the next step begins. */
-  async #step(
-    { start, end, group, scope }: Share,
-    limit: number,
-    id: IdOptions = {},
-  ): Promise<Uint8Array | undefined> {
-    const operation: OperationOf<"delete-range" | "delete-shards"> =
-      scope === undefined
-        ? { kind: "delete-range", start, end, extent: { kind: "up-to", keys: limit } }
-        : { kind: "delete-shards", start, end, limit, scope: encodeShape(SCOPE, scope) };
-    const reply = await this.#send(operation, group, id);
-    if (reply.kind === "delete-shards") return reply.nextKey;
-    return reply.more ? start : undefined;
-  }
-
-  async #send<Kind extends "clear-range" | "delete-range" | "delete-shards">(
-    operation: OperationOf<Kind>,
-    group: GroupId,
-    id: IdOptions,
-  ) {
-    const reply = await this.#caller
-      .in(group)
-      .change<Kind>(() => operation, { ...this.#deadline.concurrentRequest, ...id });
-    const counted = reply as Answered & { readonly count: number };
-    this.#last = counted;
-    this.count += counted.count;
-    this.#before[group] = Math.min(this.#before[group] ?? Number.POSITIVE_INFINITY, revisionBefore(counted));
-    return reply;
   }
 }
 
-/** A step that deletes nothing does not create a revision. */
+/** A delete without keys does not create a revision. */
 export function revisionBefore({ revision, count }: Answered & { readonly count: number }): number {
   return count > 0 ? revision - 1 : revision;
 }

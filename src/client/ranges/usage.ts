@@ -1,5 +1,4 @@
 import { present } from "../../core/base/assert.ts";
-import type { KvdError } from "../../core/base/errors.ts";
 import { USAGE_DEPTH_MAX, USAGE_LIMIT_MAX } from "../../core/base/limits.ts";
 import type { Question } from "../../core/calls/question.ts";
 import type { Folding, UsageCursor } from "../../core/kv/history/usage.ts";
@@ -19,7 +18,6 @@ const DEPTH = 2;
 const LIMIT = 10;
 /** This bounds the client's memory to about 10 MB, plus the names. */
 const BRANCHES_MAX = 20_000;
-/** A node before 0.3.0 ignores the query, and sends this page of keys instead. */
 const PAGE = { limit: 1, bytesMax: 1, keysOnly: true, counts: true } as const;
 
 interface Reading {
@@ -87,17 +85,11 @@ async function readShare(
       consistency,
     };
     const reply = await caller.ask({ ...readTarget(options), ...routing }, question, options);
-    const { usage } = reply.body;
-    if (usage === undefined) throw tooOld(reply.servedBy);
+    const usage = present(reply.body.usage, "a node sums when it is asked to");
     for (const sum of usage.sums) tree.add(sum.name, sum);
     options.onProgress?.(tree.total);
     answered = together(answered ?? answeredAs(reply, options), answeredAs(reply, options));
     if (usage.next === undefined) return answered;
     cursor = usage.next;
   }
-}
-
-function tooOld(node: string): KvdError {
-  const message = `node ${node} cannot report key space usage, because it runs a version before kvd 0.3.0; upgrade all members (see kvadm status)`;
-  return misuse(message);
 }

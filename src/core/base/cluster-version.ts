@@ -1,7 +1,7 @@
 // Installing a release changes no rule and no format. Every member follows the rules of the *cluster version*, recorded in
 // its state, and stores only what that release can read. So a node can downgrade to that release at any time. The version
-// rises through the log, and never falls. Up to 0.5.0 the leader raises it once every member runs the release. From 0.6.0 on
-// only the operation `finish-upgrade` does, and a new cluster begins with the latest version.
+// rises through the log, and never falls. A leader's first batch raises it to `CLUSTER_FLOOR`, and only the operation
+// `finish-upgrade` raises it further. A new cluster begins with the latest version that all its members run.
 
 /** The numbers are stored and hashed. Release 0.3.0 has a flag in their place, so it is 1. */
 export type ClusterVersion = (typeof CLUSTER_VERSIONS)[number];
@@ -19,8 +19,8 @@ export const CLUSTER_0_9 = 6;
 export const CLUSTER_0_12 = 7;
 export const CLUSTER_0_13 = 8;
 export const CLUSTER_LATEST = CLUSTER_0_13;
-/** The highest version that a cluster upgrades to automatically. */
-export const CLUSTER_AUTOMATIC_MAX = CLUSTER_0_5;
+/** The oldest release that may be a member. Earlier versions remain only in stored data. */
+export const CLUSTER_FLOOR = CLUSTER_0_12;
 
 export const CLUSTER_VERSIONS = [
   CLUSTER_0_2,
@@ -37,7 +37,7 @@ const RELEASES = ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.8.0", "0.9.0",
 
 /**
  * Each rule that has changed, with the version that introduced it. The behavior without the rule has to stay, because an old
- * log must replay to the same state. New operations and arguments are not listed here: they declare `versionNeeded`.
+ * log must replay to the same state (`test/framework/fixtures/old-logs.ts`). New operations and arguments are not listed here: they declare `versionNeeded`.
  */
 const RULES = {
   /** Batches and states record their cluster version. */
@@ -56,12 +56,6 @@ const RULES = {
   "large-transactions": CLUSTER_0_4,
   /** Leases migrated from etcd start counting down with the first batch. */
   "postponed-leases": CLUSTER_0_4,
-  /** The state remembers the last backup, and keeps the side log for it. */
-  "side-log": CLUSTER_0_4,
-  /** Every API accepts a login token in place of a principal's key. */
-  "login-tokens": CLUSTER_0_4,
-  /** The revision can be advanced past the compacted one. */
-  "advance-past-compacted": CLUSTER_0_4,
   /** The keys of a lease are deleted at one revision. */
   "atomic-lease-end": CLUSTER_0_5,
   /** An etcd user may use or renew a lease only if it may write all its keys. */
@@ -80,20 +74,12 @@ const RULES = {
   "revision-per-lease": CLUSTER_0_8,
   /** The state tracks the progress of every backup, not just the latest. */
   "watched-backups": CLUSTER_0_8,
-  /** Members answer write cost surveys. Nothing is stored, so only the individual member's version matters. */
-  surveys: CLUSTER_0_8,
-  /** Members send health reports on request. Here too, only the individual member's version matters. */
-  "health-reports": CLUSTER_0_9,
-  /** An etcd login token carries its credential. Earlier tokens, which could be computed from a node's files, are refused. */
-  "sealed-logins": CLUSTER_0_9,
   /** Overwriting a lock key without its lease invalidates its fencing token, and the key cannot get that lease back. */
   "overwritten-locks": CLUSTER_0_9,
   /** A restored cluster monitors the backups of its snapshot, and retiring the last backup ends all backup warnings. */
   "expected-backups": CLUSTER_0_9,
   /** The revision bump after a restore also passes the 16-digit revisions that earlier releases gave a recovered group. */
   "sixteen-digit-restores": CLUSTER_0_12,
-  /** A group that was rebuilt with too few nodes remembers its size. */
-  "group-sizes": CLUSTER_0_12,
   /** The store assigns large lease ids. */
   "large-lease-ids": CLUSTER_0_13,
   /** A change records when the record that it replaces would have expired. */

@@ -5,11 +5,9 @@ const MIB = 1024 * KIB;
 
 /** An LMDB key holds 1,978 bytes; kvd's own prefixes take the rest. */
 export const KEY_BYTES_MAX = 1920;
-/** The 0.3.0 limit, which applies until every member runs a later release. */
-export const KEY_BYTES_MAX_BEFORE_0_4 = 1024;
 /** Matches etcd's request size limit. */
 export const VALUE_BYTES_MAX = 1536 * KIB;
-/** The 0.2.0 limit, which applies until every member is upgraded. */
+/** The limit in a log from before the rule `large-values`. */
 export const VALUE_BYTES_MAX_BEFORE_UPGRADE = MIB;
 /** Maximum total size of the keys and values in a request or its response. */
 export const TXN_BYTES_MAX = 4 * MIB;

@@ -7,7 +7,6 @@ import type { ClusterFacts, GroupVoters, HealthReport, ReplicaReport } from "../
 export const CONDITIONS = {
   down: "does not answer",
   unknown: "is running, but did not complete its health check",
-  older: "runs an earlier release, which only kvadm can check",
   disagreement: "has a log that differs from another member's",
   copied: "runs from a copy and does not vote yet",
   quarantined: "is quarantined",
@@ -86,7 +85,7 @@ function linksOf({ members, reports }: ClusterFacts): ReadonlyMap<string, Readon
 }
 
 function groupView(
-  { members, reports, older }: ClusterFacts,
+  { members, reports }: ClusterFacts,
   { id, voters: names }: GroupVoters,
   links: ReadonlyMap<string, ReadonlySet<string>>,
 ): GroupView {
@@ -99,7 +98,7 @@ function groupView(
     ({ name, member, report }): Replica => ({
       name,
       isVoter: names.includes(name),
-      condition: links.has(name) ? conditionOf(member, report, oldBelow, older.includes(name)) : "down",
+      condition: links.has(name) ? conditionOf(member, report, oldBelow) : "down",
       disk: member?.disk ?? "fit",
       refusal: member && alarmAmong(member, ROOT_GROUP, ["disk_full", "quota_full"]),
       linked: links.get(name) ?? new Set(),
@@ -124,9 +123,8 @@ function conditionOf(
   member: HealthReport | undefined,
   report: ReplicaReport | undefined,
   oldBelow: number,
-  isOlder: boolean,
 ): Condition | undefined {
-  if (member === undefined || report === undefined) return isOlder ? "older" : "unknown";
+  if (member === undefined || report === undefined) return "unknown";
   const alarm =
     alarmAmong(member, ROOT_GROUP, ["copied"]) ??
     alarmAmong(member, report.group, ["disagreement", "quarantined", "state_lost", "behind"]);

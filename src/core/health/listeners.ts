@@ -1,6 +1,5 @@
 // Judges the HTTP and etcd APIs. A member votes whatever the state of its listeners, so they affect no quorum.
 
-import type { AlarmKind } from "../wire/alarm.ts";
 import { APIS, type Api, type ClusterFacts, type ListenerReport } from "../wire/health-messages.ts";
 import { type GroupView, type Replica, reachesQuorum } from "./group-view.ts";
 
@@ -10,9 +9,6 @@ const NAMES = {
 } as const;
 
 const FAILURES = { down: "is down", certificate: "has an invalid certificate" } as const;
-
-/** The only signs of a closed listener in the report of a 0.9.0 node. */
-const CLOSING_ALARMS: readonly AlarmKind[] = ["certificate_unusable", "restart_needed"];
 
 export interface ListenerFailure {
   readonly member: string;
@@ -64,11 +60,7 @@ export function apiViews(
       ({ replica: { name, condition }, listener }) =>
         condition !== "down" && !unreadable.includes(name) && (listener?.state ?? "serving") === "serving",
     );
-    const reliable = serving.filter(
-      ({ replica, listener, alarms }) =>
-        replica.report !== undefined &&
-        (listener !== undefined || !alarms.some(({ kind }) => CLOSING_ALARMS.includes(kind))),
-    );
+    const reliable = serving.filter(({ replica }) => replica.report !== undefined);
     const replicasOf = (some: typeof offers) => some.map(({ replica }) => replica);
     return offers.length === 0
       ? []
@@ -86,12 +78,8 @@ export function apiViews(
 /** The members that have a listener for the API. `listener` is undefined for one that has not reported it. */
 function offersOf(api: Api, { reports }: ClusterFacts, { replicas }: GroupView) {
   const all = replicas.map((replica) => {
-    const {
-      listeners,
-      alarms = [],
-      etcdMembers = [],
-    } = reports.find(({ name }) => name === replica.name) ?? {};
-    return { replica, alarms, etcdMembers, listener: listeners?.find((one) => one.api === api) };
+    const { listeners, etcdMembers = [] } = reports.find(({ name }) => name === replica.name) ?? {};
+    return { replica, etcdMembers, listener: listeners?.find((one) => one.api === api) };
   });
   const isKnown = all.some(({ listener }) => listener !== undefined && listener.state !== "off");
   const isExpectedAt = (name: string): boolean =>

@@ -1,9 +1,9 @@
 import { ROOT_GROUP } from "../base/ids.ts";
 import { CANDIDATE_LAG_SLOTS_MAX, IN_FLIGHT_SLOTS_MAX } from "../base/limits.ts";
-import { allMetrics, hasMetric, metricOf } from "../base/metrics.ts";
+import { allMetrics, metricOf } from "../base/metrics.ts";
 import type { Fitness } from "../paxos/fitness.ts";
 import { ownAlarmsOf } from "../wire/alarm.ts";
-import type { HealthReport, ListenerReport } from "../wire/health-messages.ts";
+import type { HealthReport } from "../wire/health-messages.ts";
 import type { NodeStatus } from "../wire/status-messages.ts";
 
 /**
@@ -17,7 +17,7 @@ export function oldSlotsBelow({
   return Math.max(stateDurable - IN_FLIGHT_SLOTS_MAX, firstKept);
 }
 
-/** Approximates a member's report from its status, which nodes of every release send. */
+/** Approximates a member's report from its status. */
 export function reportFromStatus(status: NodeStatus, reaches: readonly string[]): HealthReport {
   const { name, role, serving, groups = [] } = status;
   const unknown = {
@@ -53,25 +53,8 @@ export function reportFromStatus(status: NodeStatus, reaches: readonly string[])
     alarms: ownAlarmsOf(status),
     awaitsBootstrap: metricOf(status.measures, "founded") === 0,
     replicas: [root, ...others],
-    listeners: listenersOf(status),
+    listeners: status.listeners,
   };
-}
-
-/** A node before 0.10.0 does not report its listeners, so their states are inferred. */
-export function listenersOf(status: NodeStatus): readonly ListenerReport[] | undefined {
-  const { listeners, measures, doorUrl: etcdUrl, alarms } = status;
-  if (listeners !== undefined || measures === undefined) return listeners;
-  const isExpired = (metricOf(measures, "certificate_expiry_ms") ?? Infinity) < measures.wallMs;
-  const isHttpDown =
-    metricOf(measures, "front_up") === 0 ||
-    alarms.some((text) => text.startsWith("the HTTPS port is closed"));
-  const http = isHttpDown ? "down" : "serving";
-  const whileOpen = isExpired && etcdUrl?.startsWith("https:") ? "certificate" : "serving";
-  const etcd = metricOf(measures, "etcd_up") === 0 ? "down" : whileOpen;
-  return [
-    { api: "http", state: measures.settings.get("http") === "on" ? http : "off", scope: "unknown" },
-    { api: "etcd", state: hasMetric(measures, "etcd_up") ? etcd : "off", scope: "unknown" },
-  ];
 }
 
 function diskOf(status: NodeStatus): Fitness {

@@ -2,7 +2,7 @@
  * The health verdict: whether reads and writes are served, through which APIs, and which members may stop. The commands, the
  * console, the HTTP probes and the metrics all show it.
  *
- * A member can be running without having reported, because it is unreachable for the observer or runs an older release.
+ * A member can be running without having reported, because it is unreachable for the observer.
  * It then counts as working when we ask whether there is an outage, and as failed when we ask whether a stop is safe. So
  * missing information neither pages an operator nor lets a rolling restart proceed.
  */

@@ -1,14 +1,7 @@
 import { assert } from "../base/assert.ts";
-import {
-  CLUSTER_0_2,
-  CLUSTER_0_3,
-  CLUSTER_0_4,
-  type ClusterVersion,
-  laterVersion,
-} from "../base/cluster-version.ts";
+import type { ClusterVersion } from "../base/cluster-version.ts";
 import type { Failure } from "../base/errors.ts";
 import type { Ballot } from "../base/ids.ts";
-import { KEY_BYTES_MAX_BEFORE_0_4, VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../base/limits.ts";
 import { keyAccess } from "./access/key-access.ts";
 import { badRequest, invalidKeyReason, invalidValueReason } from "./arguments/invalid-reasons.ts";
 import type { Fence } from "./arguments/operation-parts.ts";
@@ -166,21 +159,7 @@ export function rewritesOf(operation: Operation): readonly Rewrite[] {
 
 /** The minimum cluster version for the operation. Older members would exit or return a different result. */
 export function versionNeeded(operation: Operation): ClusterVersion {
-  if (keysOfOperation(operation).some(hasLongBound)) return CLUSTER_0_4;
-  const declared = declarationOf(operation);
-  // Only key operations have values. A shard move page is not a value and may exceed the value limit.
-  const hasLargeValue = hasLargeBytes(operation) && typeof declared.access(operation) !== "string";
-  return laterVersion(declared.versionNeeded(operation), hasLargeValue ? CLUSTER_0_3 : CLUSTER_0_2);
-}
-
-/** The interval of a single key ends at that key plus one byte. */
-function hasLongBound({ start, end = start }: KeyInterval): boolean {
-  return Math.max(start.length, end.length) > KEY_BYTES_MAX_BEFORE_0_4 + 1;
-}
-
-function hasLargeBytes(part: unknown): boolean {
-  if (part instanceof Uint8Array) return part.length > VALUE_BYTES_MAX_BEFORE_UPGRADE;
-  return typeof part === "object" && part !== null && Object.values(part).some(hasLargeBytes);
+  return declarationOf(operation).versionNeeded(operation);
 }
 
 /** Whether the operation can add leases or expiring keys. */

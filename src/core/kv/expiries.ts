@@ -10,14 +10,6 @@ export type Due =
   | { readonly kind: "key"; readonly atMs: number; readonly text: string }
   | { readonly kind: "lease"; readonly atMs: number; readonly id: number };
 
-/** The leases that expire when cluster time advances. */
-export interface DueLeases {
-  /** The latest time at which nothing has expired. */
-  readonly aliveAtMs: number;
-  /** Unordered, and may contain duplicates. */
-  readonly leases: Iterable<Extract<Due, { kind: "lease" }>>;
-}
-
 interface HeldLease {
   readonly lease: Lease;
   readonly grantRevision?: number;
@@ -210,21 +202,6 @@ export class Expiries {
       this.#due.pop();
     }
     return undefined;
-  }
-
-  /**
-   * The leases that expire as cluster time advances from `timeMs` to `byMs`. Undefined if nothing expires, or while an
-   * expiry backlog is draining, since scanning it would slow down every batch.
-   */
-  leasesDue(timeMs: number, byMs: number): DueLeases | undefined {
-    const { first } = this;
-    if (first === undefined || isDue(first, timeMs) || !isDue(first, byMs)) return undefined;
-    return { aliveAtMs: Math.ceil(first.atMs) - 1, leases: this.#leasesBy(byMs) };
-  }
-
-  *#leasesBy(byMs: number): DueLeases["leases"] {
-    for (const due of this.#due.lowest((one) => isDue(one, byMs)))
-      if (due.kind === "lease" && this.#counts(due)) yield due;
   }
 
   /** What expires by this cluster time, in the order in which it does. */

@@ -16,17 +16,6 @@ export class Heap<Item> {
     return this.#items[0];
   }
 
-  /** Yields the items that satisfy a predicate, in any order. If an item satisfies it, all smaller items must too. */
-  *lowest(passes: (item: Item) => boolean): Iterable<Item> {
-    const pending = [0];
-    for (let index = pending.pop(); index !== undefined; index = pending.pop()) {
-      const item = this.#items[index];
-      if (item === undefined || !passes(item)) continue;
-      yield item;
-      pending.push(2 * index + 2, 2 * index + 1);
-    }
-  }
-
   /** Yields the items in order, without removing them. */
   *ascending(): Iterable<Item> {
     const items = this.#items;

@@ -25,7 +25,7 @@ import { type Binding, decodeBindings } from "./exactly-once/bindings.ts";
 import type { Verdict } from "./exactly-once/exactly-once.ts";
 import { ExactlyOnce } from "./exactly-once/exactly-once.ts";
 import { EXECUTED_RECORDS } from "./exactly-once/executed-layout.ts";
-import { type DueLeases, Expiries } from "./expiries.ts";
+import { Expiries } from "./expiries.ts";
 import { canSucceed, FastPutSlot } from "./fast-path/fast-put-slot.ts";
 import { ANONYMOUS, Authors } from "./history/authors.ts";
 import type { FastChanges } from "./history/fast-puts.ts";
@@ -283,11 +283,6 @@ export class Machine {
   /** Like `dueMs`, but ignores unfinished range deletes. */
   get expiryDueMs(): number {
     return Math.min(this.#executed.dueMs, this.#expiries.first?.atMs ?? Number.POSITIVE_INFINITY);
-  }
-
-  /** The leases that would expire in a batch with this timestamp. See `Expiries.leasesDue`. */
-  leasesEndedBy(stampMs: number): DueLeases | undefined {
-    return this.#isBeforeTime() ? undefined : this.#expiries.leasesDue(this.#timeMs, stampMs);
   }
 
   /** A state migrated from etcd has leases before cluster time starts. Their TTLs count from the first batch. */

@@ -1,4 +1,4 @@
-import { type GroupId, ROOT_GROUP } from "../base/ids.ts";
+import type { GroupId } from "../base/ids.ts";
 
 /** `critical`: data is at risk, and an operator must intervene. `warning`: any other problem. */
 export type AlarmSeverity = "critical" | "warning";
@@ -73,42 +73,10 @@ export const ALARMS_MAX = 1024;
 /** The part of a node's status that has its alarms. */
 interface Alarmed {
   readonly name: string;
-  readonly alarms: readonly string[];
   readonly clusterAlarms?: readonly Alarm[];
 }
 
-/** All member alarms known to this node. Nodes before 0.7.0 report only their own. */
-export function clusterAlarmsOf({ name, alarms, clusterAlarms }: Alarmed): readonly Alarm[] {
-  return clusterAlarms ?? alarms.map((text) => olderAlarm(name, text));
-}
-
 /** The alarms that the node itself has raised. Only these affect its health. */
-export function ownAlarmsOf(status: Alarmed): readonly Alarm[] {
-  return clusterAlarmsOf(status).filter(({ member }) => member === status.name);
-}
-
-/** Nodes before 0.7.0 send only alarm text. `listenersOf` in health/report.ts also matches an older node's text. */
-const OLDER_TEXTS: readonly (readonly [AlarmKind, RegExp])[] = [
-  ["disagreement", /^disagreement: /],
-  ["quarantined", /^fenced/],
-  ["copied", /^copied: /],
-  ["behind", /^behind: /],
-  ["overloaded", /^overloaded by /],
-  ["state_differs", /^the state of \S+ differs/],
-  ["state_lost", /^the state is lost/],
-  ["disk_full", /^less than .* free on the disk/],
-  ["quota_full", /^the quota of /],
-  ["quota_low", /^more than .* of the quota/],
-  ["no_room", /^the disk has no room/],
-  ["move_stuck", /^a move of shards waits/],
-  ["crl_unusable", /^tls\.crl /],
-  ["link_failed", /^refused: |^\S+ refused this node: /],
-  ["at_limit", / has to wait: | refuses new connections: /],
-  ["ballot_jump", / jumps too far: /],
-];
-
-function olderAlarm(member: string, text: string): Alarm {
-  const [label = "", group = ROOT_GROUP] = /^group (\d+): /.exec(text) ?? [];
-  const kind = OLDER_TEXTS.find(([, words]) => words.test(text.slice(label.length)))?.[0] ?? "other";
-  return { kind, member, group: Number(group) as GroupId, severity: ALARM_KINDS[kind], text };
+export function ownAlarmsOf({ name, clusterAlarms = [] }: Alarmed): readonly Alarm[] {
+  return clusterAlarms.filter(({ member }) => member === name);
 }

@@ -10,8 +10,6 @@ export interface ClusterFacts {
   readonly groups: readonly GroupVoters[];
   /** One for each member that responded. */
   readonly reports: readonly HealthReport[];
-  /** The connected members whose release sends no reports. */
-  readonly older: readonly string[];
 }
 
 export interface GroupVoters {

@@ -1,5 +1,4 @@
 import { unreachable } from "../../core/base/assert.ts";
-import { CLUSTER_0_5 } from "../../core/base/cluster-version.ts";
 import type { Failure } from "../../core/base/errors.ts";
 import type { Slot } from "../../core/base/ids.ts";
 import { LEASES_REPLY_MAX } from "../../core/base/limits.ts";
@@ -60,21 +59,6 @@ export class Answers implements ClientListener {
     this.#freshness = new Freshness(model, bounds);
     this.#changes = new Changes(model);
     this.compactions = this.#changes.compactions;
-  }
-
-  /** Whether a range delete runs as one command. Enabled once a leader has contacted all members. */
-  get hasClearings(): boolean {
-    return (this.#model.metaAt(this.#model.watermark).clusterVersion ?? 0) >= CLUSTER_0_5;
-  }
-
-  /** Whether requests are bound to their principals. Enabled once a leader has contacted all members. */
-  get usesBindings(): boolean {
-    return this.#model.metaAt(this.#model.watermark).clusterVersion !== undefined;
-  }
-
-  /** Whether an id is bound to its principal. Pre-upgrade ids are not, so any principal would get their result. */
-  isBound({ client, sequence }: RequestId): boolean {
-    return this.usesBindings && sequence > this.#model.lastUnboundSequence(client);
   }
 
   /** Called when a batch is chosen. */

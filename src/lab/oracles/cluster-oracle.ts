@@ -123,10 +123,6 @@ export class ClusterOracle {
     return leaseCount + expiryCount === 0;
   }
 
-  get repeatsAcrossUpgrade(): number {
-    return this.#model.repeatsAcrossUpgrade;
-  }
-
   /** Runs the checks that need the whole run. */
   finish(): void {
     this.answers.finish();

@@ -37,7 +37,6 @@ const READS = ["stale", "past", "past-range", "history", "changes", "forgotten",
 
 const SITUATIONS = [
   "repeat-under-its-id",
-  "repeat-across-upgrade",
   "upgrade-finished",
   "told-not-applied",
   "borrowed-id-same-command",

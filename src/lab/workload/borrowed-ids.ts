@@ -24,12 +24,11 @@ export class BorrowedIds {
 
   /** Sends two consecutive puts with the same id. */
   async borrow(): Promise<void> {
-    const { random, count, listener } = this.#program.context;
+    const { random, count } = this.#program.context;
     const last = this.#program.lastRequestId;
     if (last === undefined) return;
     this.#sequence = Math.max(this.#sequence + 1, last.sequence + random.between(-2, 20));
     const id = { client: last.client, sequence: this.#sequence, deadlineMs: last.deadlineMs };
-    if (!listener.isBound(id)) return;
     const form = random.pick(FORMS);
     const [first, second] = random.isLucky(0.5) ? GUESTS : [GUESTS[1], GUESTS[0]];
     const value = this.#program.nextTag();

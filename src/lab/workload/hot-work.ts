@@ -134,15 +134,14 @@ export class HotWork {
   }
 
   #kind(): ChangeKind {
-    const { random, workload, listener } = this.#program.context;
+    const { random, workload } = this.#program.context;
     let at = random.fraction() * CHANGE_KINDS.reduce((sum, kind) => sum + workload.mix[kind], 0);
-    const kind =
+    return (
       CHANGE_KINDS.find((one) => {
         at -= workload.mix[one];
         return at < 0;
-      }) ?? "put";
-    // Until the cluster supports this operation, the client falls back to another, so the history would be wrong.
-    return kind === "clear-range" && !listener.hasClearings ? "delete-range" : kind;
+      }) ?? "put"
+    );
   }
 }
 

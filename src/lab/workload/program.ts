@@ -81,7 +81,6 @@ export class Program {
   readonly #open = new Set<OpenOperation>();
   #calls = 0;
   #puts = 0;
-  #lastBeforeUpgrade: Uint8Array | undefined;
 
   /** Must be called within an iteration of the host's process. */
   constructor(context: ProgramContext) {
@@ -161,17 +160,6 @@ export class Program {
   echo(): Promise<void> {
     const { random, members } = this.context;
     return this.call(this.#echoes.send(random, members, this.seams()));
-  }
-
-  /** After the cluster upgrades, resends the last pre-upgrade write to every member. */
-  async echoAcrossUpgrade(): Promise<void> {
-    const { listener, present } = this.context;
-    const command = this.#lastBeforeUpgrade;
-    this.#lastBeforeUpgrade = listener.usesBindings ? undefined : this.#echoes.last;
-    if (command === undefined || !listener.usesBindings) return;
-    await this.wait(
-      Promise.all(present().map((member) => this.#echoes.sendTo(member, command, this.seams()))),
-    );
   }
 
   /** A client's dependencies, with its own socket. */

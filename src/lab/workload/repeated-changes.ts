@@ -51,12 +51,7 @@ export class RepeatedChanges implements ClientListener {
   ): Promise<void> {
     if (this.#answered.length === 0) return Promise.resolve();
     const command = random.pick(this.#answered);
-    return this.sendTo(random.pick(members), command, deps, group);
-  }
-
-  /** Like `send`, for a specific write and member. */
-  sendTo(member: Address, command: Uint8Array, deps: ClientSystem, group = ROOT_GROUP): Promise<void> {
-    const client = new NodeClient(member, deps);
+    const client = new NodeClient(random.pick(members), deps);
     const request: NodeCall["request"] = (id, timeoutMs) => ({
       kind: "mutate",
       id,

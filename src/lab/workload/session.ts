@@ -100,7 +100,6 @@ export class Session {
     await host.sleep(random.fraction() * pauseMsMax);
     while (!this.#isStopping) {
       await this.#program.untilSilenceEnds();
-      if (principal !== "") await this.#program.echoAcrossUpgrade();
       const isRead = random.isLucky(readShare);
       if (random.isLucky(mixedChance)) {
         if (isRead) await this.#hotWork.read(worker).catch(asRefusal);

@@ -1,9 +1,9 @@
-import { CLUSTER_0_2 } from "../../core/base/cluster-version.ts";
+import { CLUSTER_FLOOR } from "../../core/base/cluster-version.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
 import { decodeHello, encodeHello } from "../../core/wire/members/hello-codec.ts";
 import { watchedTransport } from "./watched-transport.ts";
 
-/** While `isOld`, a member sees the others as running the oldest release, so the cluster version cannot increase. */
+/** While `isOld`, a member sees the others as running the previous release, so the upgrade cannot be finished. */
 export function amongOldMembers(open: TransportFactory, isOld: () => boolean): TransportFactory {
   return watchedTransport(open, {
     onPayload: () => undefined,
@@ -11,7 +11,7 @@ export function amongOldMembers(open: TransportFactory, isOld: () => boolean): T
       const hello = isOld() ? decodeHello(body) : "";
       return typeof hello === "string" || hello.kind !== "peer"
         ? body
-        : encodeHello({ ...hello, version: CLUSTER_0_2 });
+        : encodeHello({ ...hello, version: CLUSTER_FLOOR });
     },
   });
 }

@@ -68,7 +68,6 @@ export interface MembersView {
     readonly commonVersion: ClusterVersion;
     save(nowMs: number, isForced: boolean): void;
     incarnationOf(node: NodeId): Uint8Array | undefined;
-    versionOf(node: NodeId): ClusterVersion;
     etcdUrlOf(node: NodeId): string | undefined;
     hasServedNetwork(node: NodeId): boolean;
     onOpened(group: GroupId, view: ReplicaView): void;

@@ -104,7 +104,7 @@ export class KvdNode {
     const { peers, trust, disks, vouching, bootstrapper } = members;
     const rights = new LinkRights(base, peers, principals, keyring);
     const sources = new LinkSources({ ...base, rights });
-    const survey = new Survey({ ...base, peers, disks });
+    const survey = new Survey({ ...base, peers });
     const context: NodeContext = {
       ...base,
       peers,

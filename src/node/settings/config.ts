@@ -356,7 +356,6 @@ export function flagOf(key: string): string {
 function givenBy(key: Key, { flags, environment }: ConfigSources): Given | undefined {
   const flag = flags[key];
   if (flag !== undefined) return { value: flag, origin: `--${flagOf(key)}` };
-  // The Helm chart cannot tell an image's version from its tag, and 0.10.0 rejects unknown KVD_SERVER_ variables.
   const names = [variableOf(key), ...(key === "tls.required_hosts" ? ["KVD_REQUIRED_HOSTS"] : [])];
   const origin = names.find((name) => environment[name] !== undefined);
   return origin === undefined ? undefined : { value: environment[origin], origin };

@@ -1,4 +1,3 @@
-import { hasRule } from "../../core/base/cluster-version.ts";
 import { metricOf, metricsIn } from "../../core/base/metrics.ts";
 import { NEVER_MS, OBSTACLE_MS, type Obstacle, REMOTE_PREFIX } from "../../core/kv/watched-backups.ts";
 import { showDuration } from "../../system/text/duration.ts";
@@ -102,9 +101,7 @@ function newestBackup(answered: readonly Answered[]): readonly Finding[] {
     const untilMs = metricOf(measures, "backup_until_ms");
     return measures === undefined || untilMs === undefined ? [] : [measures.wallMs - untilMs];
   });
-  // A cluster at an older version loses track of its last backup on restart.
-  if (ages.length === 0)
-    return answered.some(({ status }) => hasRule(status.clusterVersion, "side-log")) ? [NO_BACKUP] : [];
+  if (ages.length === 0) return [NO_BACKUP];
   if (Math.min(...ages) <= BACKUP_AGE_MS_MAX) return [];
   return [
     {

@@ -424,7 +424,7 @@ function mixedVersions(answered: readonly Answered[]): readonly Finding[] {
     (name): Finding => ({
       severity: "warning",
       subject: name,
-      evidence: "it runs an earlier release than the cluster version",
+      evidence: "it runs an earlier release than the cluster requires",
       consequence: "the other members reject it, so it cannot participate in the cluster",
       remedy: `install ${upgrade.newest} on its host`,
     }),

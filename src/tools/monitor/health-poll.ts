@@ -1,6 +1,5 @@
 import type { Client } from "../../client/client.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
-import { reportFromStatus } from "../../core/health/report.ts";
 import { judgeHealth, type Verdict } from "../../core/health/verdict.ts";
 import type { HealthReport } from "../../core/wire/health-messages.ts";
 import { pause } from "../../system/io/system-timers.ts";
@@ -11,8 +10,6 @@ import { type GroupPoll, groupsInUse, isSharded, pollGroups } from "./group-poll
 import {
   askMember,
   factsOf,
-  linkOf,
-  MEASURING_MS,
   mayBeBusy,
   NODE_TIMEOUT_MS,
   outageOf,
@@ -21,9 +18,6 @@ import {
   pollMembers,
   SETTLING_MS,
 } from "./poll.ts";
-
-/** How often the link counters of an older node are read before a link counts as broken. */
-const OLDER_POLLS = 3;
 
 /**
  * Has the members test their links, and adds their reports to a poll. A member that this host cannot reach reports through
@@ -65,22 +59,7 @@ async function addReports(
 async function reportsFrom(client: Client, member: PolledMember): Promise<readonly HealthReport[]> {
   if (member.status === undefined) return [];
   const status = await client.operator.checkHealth(member.address);
-  return status.health?.reports ?? olderReports(client, { ...member, status });
-}
-
-/** A node before 0.9.0 sends test packets if an admin asks, and its counters show which were acknowledged. */
-async function olderReports(client: Client, before: PolledMember): Promise<readonly HealthReport[]> {
-  await client.operator.measurePaths(before.address, { timeoutMs: NODE_TIMEOUT_MS });
-  for (let polls = 1; ; polls++) {
-    await pause((polls * MEASURING_MS) / OLDER_POLLS);
-    const status = (await pollAgain(client, [before]))[0]?.status;
-    if (status === undefined) return [];
-    const linked = status.peers.filter(({ up }) => up);
-    const reaches = linked
-      .filter(({ name, path }) => path?.acked !== linkOf(before, name)?.path?.acked)
-      .map(({ name }) => name);
-    if (reaches.length === linked.length || polls === OLDER_POLLS) return [reportFromStatus(status, reaches)];
-  }
+  return status.health?.reports ?? [];
 }
 
 /** The verdict on a poll. */
@@ -123,7 +102,7 @@ export async function checkStop(
   const verdict = verdictOf(members, groups);
   const risk =
     verdict.riskOfStopping(names) ??
-    (untested && `${untested.name} did not test its links; a node before 0.9.0 does so only for an admin`) ??
+    (untested && `${untested.name} did not test its links`) ??
     (isSharded(members) && groups === undefined ? "the shard map could not be read" : undefined);
   return { members, verdict, risk };
 }

@@ -1,7 +1,6 @@
 import { toHex } from "../../core/base/bytes.ts";
 import { metricOf } from "../../core/base/metrics.ts";
 import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
-import { clusterAlarmsOf } from "../../core/wire/alarm.ts";
 import { diskUseOf } from "../../core/wire/disk-metrics.ts";
 import type { NodeMeasures, PathStatus } from "../../core/wire/status-messages.ts";
 import { copyLeftMs } from "./copy-text.ts";
@@ -66,7 +65,7 @@ export function jsonMember({
     engine: metricOf(node.measures, "engine_mended") === 1 ? "mended" : "unmended",
     ...(node.doorUrl !== undefined && { etcd_url: node.doorUrl }),
     alarms: node.alarms,
-    cluster_alarms: clusterAlarmsOf(node),
+    cluster_alarms: node.clusterAlarms ?? [],
     voters: node.voters,
     peers: node.peers.map((peer) => ({
       node: peer.name,

@@ -5,7 +5,7 @@ import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { hinted, ProgramError, usageError } from "../../core/base/program-error.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
-import { listenersOf, reportFromStatus } from "../../core/health/report.ts";
+import { reportFromStatus } from "../../core/health/report.ts";
 import { judgeHealth } from "../../core/health/verdict.ts";
 import { silenceText } from "../../core/transport/echo.ts";
 import { type Alarm, ownAlarmsOf } from "../../core/wire/alarm.ts";
@@ -342,15 +342,13 @@ export function factsOf(members: readonly PolledMember[]): ClusterFacts {
   const running = namesOf(members.filter(isRunning));
   const reports = members.flatMap(({ name, status, report }) => {
     const reaches = running.filter((to) => status?.peers.find((peer) => peer.name === to)?.up !== false);
-    if (report !== undefined)
-      return { ...report, listeners: report.listeners ?? (status && listenersOf(status)) };
+    if (report !== undefined) return report;
     return (status && reportFromStatus({ ...status, name }, reaches)) ?? [];
   });
   return {
     members: namesOf(members),
     groups: [{ id: ROOT_GROUP, voters: namesOf(votersOf(members)) }],
     reports,
-    older: [],
   };
 }
 

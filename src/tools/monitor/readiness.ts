@@ -1,7 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import { listenerFailuresOf } from "../../core/health/listeners.ts";
-import { listenersOf } from "../../core/health/report.ts";
 import type { PolledMember } from "./poll.ts";
 
 /** Undefined if the member serves linearizable reads, and all its listeners work. */
@@ -11,7 +10,7 @@ export async function whyNotReady(
   timeoutMs: number,
 ): Promise<string | undefined> {
   if (status === undefined) return `${name} does not answer`;
-  const failures = listenerFailuresOf(name, listenersOf(status));
+  const failures = listenerFailuresOf(name, status.listeners);
   if (failures.length > 0) return failures.map(({ text }) => text).join("; ");
   try {
     // This linearizable read can target a single node. Its result is not used.

@@ -1,6 +1,7 @@
 import { unreachable } from "../../core/base/assert.ts";
 import {
-  CLUSTER_AUTOMATIC_MAX,
+  CLUSTER_0_2,
+  CLUSTER_FLOOR,
   CLUSTER_VERSIONS,
   type ClusterVersion,
   laterVersion,
@@ -29,6 +30,8 @@ export interface Upgrade {
   readonly silent: readonly string[];
   /** Undefined if no member reports it, or if this program cannot read it. */
   readonly clusterVersion: ClusterVersion | undefined;
+  /** The cluster version that every member has to support. */
+  readonly required: ClusterVersion;
   /** The newest release running on any member. */
   readonly newest: string;
   readonly downgrade: Downgrade;
@@ -41,15 +44,17 @@ export function upgradeOf(members: readonly PolledMember[]): Upgrade {
   const namesAt = (release: string): readonly string[] =>
     answers.filter(({ version }) => version === release).map(({ name }) => name);
   const told = answers.flatMap(({ clusterVersion }) => clusterVersion ?? []);
-  // Starting a node converts an older data directory, regardless of the cluster version.
-  const oldest = releaseOf(told.reduce(laterVersion, CLUSTER_AUTOMATIC_MAX));
-  const newest = versions.at(-1) ?? oldest;
+  const newest = versions.at(-1) ?? releaseOf(CLUSTER_0_2);
+  // A node of this release raises an older cluster to the floor, and refuses the members below it.
+  const floor = hasLaterRules(newest, releaseOf(CLUSTER_FLOOR)) ? CLUSTER_FLOOR : CLUSTER_0_2;
+  const required = told.reduce(laterVersion, floor);
   const isPending = answers.some(({ measures }) => hasMetric(measures, "finish_pending"));
-  const downgrade = downgradeOf(oldest, newest, isPending);
+  const downgrade = downgradeOf(releaseOf(required), newest, isPending);
   return {
     releases: new Map(versions.map((version) => [version, namesAt(version)])),
     silent: members.filter(({ status }) => status === undefined).map(({ name }) => name),
     clusterVersion: downgrade.kind === "unknown" || told.length === 0 ? undefined : told.reduce(laterVersion),
+    required,
     newest,
     downgrade,
   };
@@ -92,9 +97,9 @@ export function membersBefore(version: ClusterVersion, { releases }: Upgrade): r
   );
 }
 
-/** Members rejected by their peers because their release is older than the cluster version. */
+/** Members rejected by their peers because their release is older than the cluster requires. */
 export function refusedMembers(upgrade: Upgrade): readonly string[] {
-  return upgrade.clusterVersion === undefined ? [] : membersBefore(upgrade.clusterVersion, upgrade);
+  return membersBefore(upgrade.required, upgrade);
 }
 
 /** Such as `0.5.0 runs on n1, n2; 0.6.0 runs on n3`. */

@@ -13,7 +13,7 @@ import { type Round, type RoundPlan, restartAll } from "./rolling.ts";
 import { upgradeFrom } from "./upgrade.ts";
 
 const USAGE = `npm run check -- rolling [--rounds 10] [--rate 200] [--seed S]
-npm run check -- rolling --from RELEASE [--rate 200]
+npm run check -- rolling --from RELEASE [--made-by RELEASE] [--rate 200]
 
 Three real nodes run under a mixed load of RATE actions a second, from clients that retry. First every node is
 restarted ROUNDS times, one after the other; the leader comes last, after an operator has made it hand over.
@@ -26,11 +26,11 @@ so its time is shown apart and has no limit.
 ${PLAIN_USAGE}
 
 With --from, RELEASE is the commit of an earlier release, or a built checkout of one. An encrypted, sharded
-cluster of that release is upgraded to this build, one node after the other, while shards move. From 0.5.0
-on it first goes up and down again, with writes of every kind, snapshot transfers and backups. At the end
+cluster of that release is upgraded to this build, one node after the other, while shards move. It first
+goes up and down again, with writes of every kind, snapshot transfers and backups. At the end
 the upgrade is finished, and the old release must be refused. Clients of both versions, and HTTP, repeat
 every write under its id on every mix of versions. Each write must run exactly once, and the replicas must
-be equal.`;
+be equal. With --made-by, that still earlier release creates the cluster, and its upgrade is never finished.`;
 
 const SLOWEST_MS_MAX = 2_000;
 const VERSIONS = ["0.1.0-old", "0.1.0-new"] as const;
@@ -113,20 +113,33 @@ async function restartAndUpgrade(
   }
 }
 
-async function upgradeRelease(directory: string, from: string, rate: number): Promise<Faults> {
+async function upgradeRelease(
+  directory: string,
+  from: string,
+  rate: number,
+  madeBy?: string,
+): Promise<Faults> {
   const nodes = join(directory, "nodes");
-  const faults = await upgradeFrom(await builtCheckout(from), nodes, rate).catch((error: unknown) => [
-    String(error),
-  ]);
+  const [old, maker] = [await builtCheckout(from), madeBy && (await builtCheckout(madeBy))];
+  const faults = await upgradeFrom(old, nodes, rate, maker).catch((error: unknown) => [String(error)]);
   if (existsSync(nodes)) await DevCluster.open({ dir: nodes }).down();
   return faults;
 }
 
-const options = { plain: FLAG, rounds: whole(10), rate: whole(200), seed: whole(1, 0), from: TEXT };
-await runCheck({ usage: USAGE, options }, ({ from, plain, ...settings }) =>
+const options = {
+  plain: FLAG,
+  rounds: whole(10),
+  rate: whole(200),
+  seed: whole(1, 0),
+  from: TEXT,
+  "made-by": TEXT,
+};
+await runCheck({ usage: USAGE, options }, ({ from, "made-by": madeBy, plain, ...settings }) =>
   from === undefined
     ? onPackagedCluster({ name: "rolling", plain }, (cluster, directory) =>
         restartAndUpgrade(cluster, directory, settings),
       )
-    : inScratchDirectory({ name: "rolling" }, (directory) => upgradeRelease(directory, from, settings.rate)),
+    : inScratchDirectory({ name: "rolling" }, (directory) =>
+        upgradeRelease(directory, from, settings.rate, madeBy),
+      ),
 );

@@ -35,14 +35,16 @@ export class TwoReleases {
     this.#dir = dir;
   }
 
-  /** Bootstraps the cluster with the build in `old`. */
-  static async up(old: string, dir: string): Promise<TwoReleases> {
+  /** Bootstraps the cluster with the build in `madeBy`, and rolls it to the one in `old`. */
+  static async up(old: string, dir: string, madeBy = old): Promise<TwoReleases> {
     const dev = await moduleOf<typeof import("../../../src/tools/dev/cluster.ts")>(
-      old,
+      madeBy,
       "tools/dev/cluster.js",
     );
     await dev.DevCluster.up({ dir, nodes: 3, isEncrypted: true });
-    return new TwoReleases(old, dir);
+    const nodes = new TwoReleases(old, dir);
+    if (madeBy !== old) for (const { id } of nodes.cluster.list()) await nodes.restart(id, "old");
+    return nodes;
   }
 
   /** Opened anew each time, since the cluster's file says which process runs which node. */

@@ -2,14 +2,8 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "../../../src/client/client.ts";
 import { type KvdError, openClient } from "../../../src/client/open.ts";
-import {
-  CLUSTER_0_3,
-  CLUSTER_0_4,
-  CLUSTER_AUTOMATIC_MAX,
-  CLUSTER_LATEST,
-  type ClusterVersion,
-} from "../../../src/core/base/cluster-version.ts";
-import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../../src/core/base/limits.ts";
+import { CLUSTER_LATEST } from "../../../src/core/base/cluster-version.ts";
+import { VALUE_BYTES_MAX } from "../../../src/core/base/limits.ts";
 import { CHANGE_KINDS, ChangeDraw } from "../../../src/lab/workload/drawn-change.ts";
 import { HotKeys } from "../../../src/lab/workload/hot-keys.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
@@ -48,28 +42,13 @@ async function sharedIdFaults(clients: readonly Client[]): Promise<readonly stri
 
 const LARGE = { key: `${SHARDED}a/large`, value: randomBytes(VALUE_BYTES_MAX) };
 
-/** What is new in a release must be refused while a member is older, and must work afterwards. */
-async function newFormFaults(client: Client, oldest: ClusterVersion): Promise<readonly string[]> {
-  const range = { prefix: "home/" };
-  const forms: readonly (readonly [string, ClusterVersion, () => Promise<unknown>])[] = [
-    ["a large value", CLUSTER_0_3, () => client.put(LARGE.key, LARGE.value)],
-    ["a range compare", CLUSTER_0_3, () => client.txn({ if: [{ range, exists: true }] })],
-    ["a nested range", CLUSTER_0_3, () => client.txn({ do: [{ txn: { do: [{ range }] } }] })],
-    ["an advance", CLUSTER_0_3, () => client.advanceRevision(100_000)],
-    ["a floor", CLUSTER_0_3, () => client.raiseFloor(1)],
-    ["a long key", CLUSTER_0_4, () => client.put("home/".padEnd(KEY_BYTES_MAX, "k"), "")],
-    ["a long key in a shard", CLUSTER_0_4, () => client.put(`${SHARDED}a/`.padEnd(KEY_BYTES_MAX, "k"), "")],
-  ];
-  const faults: string[] = [];
-  for (const [name, needed, form] of forms) {
-    const answer = await form().then(
-      () => "done",
-      (error: KvdError) => `${error.failure.code}: ${error.message}`,
-    );
-    if (!(oldest >= needed ? /^done/ : /^(bad_request|too_large)/).test(answer))
-      faults.push(`${name}: ${answer}`);
-  }
-  return faults;
+/** What is new in this release must be refused until the upgrade is finished, and must work afterwards. */
+async function newFormFaults(client: Client, isFinished: boolean): Promise<readonly string[]> {
+  const answer = await client.txn({ if: [{ key: "home/absent", is: "<", value: 5 }] }).then(
+    () => "done",
+    (error: KvdError) => `${error.failure.code}: ${error.message}`,
+  );
+  return answer.startsWith(isFinished ? "done" : "bad_request") ? [] : [`a numeric comparison: ${answer}`];
 }
 
 /**
@@ -120,17 +99,22 @@ async function upAndDown(nodes: TwoReleases, stage: Stage): Promise<void> {
 
 /**
  * Upgrades an encrypted, sharded cluster from the build in `from` to this one, a node at a time, while clients of both
- * versions repeat their writes. If that release has a way back, the cluster takes it first. Returns the faults.
+ * versions repeat their writes. It downgrades once on the way. With `madeBy`, that earlier build has
+ * created the cluster, whose upgrade to `from` was never finished. Returns the faults.
  */
-export async function upgradeFrom(from: string, dir: string, rate: number): Promise<readonly string[]> {
+export async function upgradeFrom(
+  from: string,
+  dir: string,
+  rate: number,
+  madeBy?: string,
+): Promise<readonly string[]> {
   const oldLibrary = await moduleOf<typeof import("../../../src/client/open.ts")>(from, "client/open.js");
   const oldTokens = await moduleOf<typeof import("../../../src/system/io/principal-token.ts")>(
     from,
     "system/io/principal-token.js",
   );
-  const nodes = await TwoReleases.up(from, dir);
+  const nodes = await TwoReleases.up(from, dir, madeBy);
   const { cluster, oldVersion } = nodes;
-  const canDowngrade = oldVersion >= CLUSTER_AUTOMATIC_MAX;
   const token = oldTokens.newToken("app");
   const key = oldTokens.formatToken(token);
   const timing = { timeoutMs: TIMEOUT_MS, repeatableMs: REPEATABLE_MS };
@@ -158,7 +142,7 @@ export async function upgradeFrom(from: string, dir: string, rate: number): Prom
     const running = Promise.all(
       counters.map((one) => one.run((1_000 * counters.length) / rate, stop.signal)),
     );
-    const writing = canDowngrade ? writeEveryKind(admin, faults, stop.signal) : [];
+    const writing = writeEveryKind(admin, faults, stop.signal);
     const stage: Stage = async (what, step) => {
       await step();
       await sleep(STAGE_MS);
@@ -168,19 +152,19 @@ export async function upgradeFrom(from: string, dir: string, rate: number): Prom
       console.log(`${what}: ${total} increments so far, each repeated under its id; ${faults.length} faults`);
     };
     await stage("before the upgrade", async () => undefined);
-    if (canDowngrade) await upAndDown(nodes, stage);
+    await upAndDown(nodes, stage);
     for (const name of NAMES) {
       await stage(`${name} upgraded`, () => nodes.restart(name, "new"));
       if (name === NAMES[0]) await stage("shards moved between versions", () => spread(3));
-      faults.push(
-        ...(await newFormFaults(admin, name === NAMES.at(-1) ? CLUSTER_AUTOMATIC_MAX : oldVersion)),
-      );
+      faults.push(...(await newFormFaults(admin, oldVersion === CLUSTER_LATEST)));
     }
     await stage(
       "history compacted",
       async () => void (await admin.compact((await admin.get("any")).revision)),
     );
     await stage("upgrade finished", () => nodes.finish());
+    faults.push(...(await newFormFaults(admin, true)));
+    await admin.put(LARGE.key, LARGE.value);
     if (oldVersion === CLUSTER_LATEST)
       await stage("n1 gone back, since the rules are the same", () => nodes.restart("n1", "old"));
     else await stage("the old release is refused", () => nodes.expectRefusal("n1"));

@@ -5,7 +5,7 @@ import { onAll } from "./packaged-host.ts";
 import { eventually, type Site } from "./site.ts";
 
 const MEMBER = "/var/lib/etcd/member";
-const RUN = "kvadm move run prod --timeout 30s --ignore dry-run";
+const RUN = "kvadm migrate run prod --timeout 30s --ignore dry-run";
 
 /** Each fault of a migration gets a clear error, and etcd then starts again with all of its writes. */
 export async function checkFailedMigrations(site: Site): Promise<void> {
@@ -18,7 +18,7 @@ export async function checkFailedMigrations(site: Site): Promise<void> {
   const fault = async (what: string, provoke: () => Promise<string>): Promise<void> => {
     await n1.etcdctl("put last", [what]);
     const message = await provoke();
-    await onAll(hosts, (host) => host.run("kvadm move abort prod"));
+    await onAll(hosts, (host) => host.run("kvadm migrate abort prod"));
     await onAll(all, (one) => one.startEtcd());
     assert.equal(await n3.etcdctl("get last --print-value-only"), `${what}\n`);
     site.say(`${what}: ${message.split("\n")[0]}`);
@@ -30,12 +30,12 @@ export async function checkFailedMigrations(site: Site): Promise<void> {
 
   n1.host.write("home/odd.yaml", withUnknownFlag(n1.host.read(MANIFEST)));
   site.say(
-    `an unknown flag: ${refusal(await n1.host.attempt("kvadm move plan odd.yaml --out prod"), 5, /blocking: --warp-drive/)}`,
+    `an unknown flag: ${refusal(await n1.host.attempt("kvadm migrate plan odd.yaml --out prod"), 5, /blocking: --warp-drive/)}`,
   );
   site.say(
-    `a wrong configuration: ${refusal(await n1.host.attempt("kvadm move plan /etc/passwd"), 2, /no etcd option/)}`,
+    `a wrong configuration: ${refusal(await n1.host.attempt("kvadm migrate plan /etc/passwd"), 2, /no etcd option/)}`,
   );
-  await n1.host.run("kvadm move plan --out prod");
+  await n1.host.run("kvadm migrate plan --out prod");
   for (const { host } of [n2, n3]) await n1.host.copyTo(host, "prod");
   await onAll(hosts, (host) => host.run(`${RUN} --dry-run`));
   site.say(`a running etcd: ${refusal(await n1.host.attempt(RUN), 8, /the kubelet runs etcd/)}`);
@@ -94,14 +94,14 @@ export async function checkFailedMigrations(site: Site): Promise<void> {
   await eventually("two members take a write", () => n2.etcdctl("put last newest").catch(() => undefined));
   await onAll([n2, n3], (one) => one.stopEtcd("SIGKILL"));
   await dying();
-  await onAll(hosts, (host) => host.run("kvadm move run prod --ignore dry-run"));
+  await onAll(hosts, (host) => host.run("kvadm migrate run prod --ignore dry-run"));
   assert.equal(await n1.etcdctl("get last --print-value-only"), "newest\n");
   site.say(
     "repeated after a machine's death, the migration ends well, and the member that lagged has a write that was only in the others' logs",
   );
   await n1.etcdctl("put last on-kvd");
   site.say(
-    `an abort after a write: ${refusal(await n1.host.attempt("kvadm move abort prod"), 8, /taken a write/)}`,
+    `an abort after a write: ${refusal(await n1.host.attempt("kvadm migrate abort prod"), 8, /taken a write/)}`,
   );
 }
 

@@ -56,7 +56,7 @@ export async function checkSwappedKubernetes(site: Site): Promise<void> {
 
   await n1.host.copyTo(n4.host, "prod");
   await across("on etcd", async () => {
-    await onAll([n1, n2, n4], ({ host }) => host.run("kvadm move back prod"));
+    await onAll([n1, n2, n4], ({ host }) => host.run("kvadm migrate rollback prod"));
     await onAll([n1, n2, n4], (one) => one.startEtcd());
   });
   assert.match(await n4.etcdctl("member list"), /n4/);
@@ -69,7 +69,7 @@ async function migrateToKvd(site: Site, all: readonly [KubeadmHost, ...KubeadmHo
     commands++;
     return host.run(line);
   };
-  console.log(await typed(first.host, "kvadm move plan --out prod"));
+  console.log(await typed(first.host, "kvadm migrate plan --out prod"));
   for (const { host } of others) await typed(first.host, `cp -a prod ${host.path("home")}`);
   let [signalledMs, stoppedMs] = [0, 0];
   const [told] = await onAll(all, async (one) => {
@@ -77,7 +77,7 @@ async function migrateToKvd(site: Site, all: readonly [KubeadmHost, ...KubeadmHo
     await typed(one.host, STOP_ETCD);
     signalledMs = performance.now();
     const ending = one.endEtcd().then(() => (stoppedMs = performance.now()));
-    return (await Promise.all([typed(one.host, "kvadm move run prod --wait"), ending]))[0];
+    return (await Promise.all([typed(one.host, "kvadm migrate run prod --wait"), ending]))[0];
   });
   const [stopping, migrating] = [stoppedMs - signalledMs, performance.now() - stoppedMs].map((ms) =>
     (ms / 1000).toFixed(1),

@@ -34,14 +34,16 @@ export async function checkSwappedPatroni(site: Site): Promise<void> {
   site.say("db1 is the primary on etcd, and db2 its replica");
 
   const [first, ...others] = hosts;
-  console.log(await first.run("kvadm move plan /etc/default/etcd --user root:toor --out prod"));
+  console.log(await first.run("kvadm migrate plan /etc/default/etcd --user root:toor --out prod"));
   for (const host of others) await first.copyTo(host, "prod");
   const migrations = {
     kvd: () =>
       onAll(hosts, (host) =>
-        host.run("systemctl disable --now etcd").then(() => host.run("kvadm move run prod --ignore dry-run")),
+        host
+          .run("systemctl disable --now etcd")
+          .then(() => host.run("kvadm migrate run prod --ignore dry-run")),
       ),
-    etcd: () => onAll(hosts, (host) => host.run("kvadm move back prod")).then(startEtcd),
+    etcd: () => onAll(hosts, (host) => host.run("kvadm migrate rollback prod")).then(startEtcd),
   };
   for (const [name, migration] of Object.entries(migrations)) {
     await patronictl("pause");

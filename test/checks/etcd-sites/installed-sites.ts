@@ -142,7 +142,7 @@ const kubespray: Site = {
       .join(""),
   start: "systemctl enable --now etcd etcd-events",
   urls: ["https://10.0.0.1:2383"],
-  before: "kvadm move plan 2>&1 | grep 'several clusters'",
+  before: "kvadm migrate plan 2>&1 | grep 'several clusters'",
   plan: "etcd-events.service",
   onKvd: "systemctl is-active etcd",
 };
@@ -253,7 +253,7 @@ const patroni: Site = {
     ),
   urls: ["http://10.0.0.1:2379", "http://127.0.0.1:2379"],
   hasUsers: true,
-  before: `kvadm move plan ${ROOT} --ignore listen-client-urls 2>&1 | grep 'blocking: .*--plain-http'`,
+  before: `kvadm migrate plan ${ROOT} --ignore listen-client-urls 2>&1 | grep 'blocking: .*--plain-http'`,
   plan: `${ROOT} --plain-http`,
   onKvd: "kvadm doctor --key-file prod/admin.key -E 10.0.0.1 | grep 'without TLS'",
 };

@@ -18,7 +18,7 @@ export interface Site {
   /** Where the clients go on n1. All of them are tried at the first. */
   readonly urls: readonly string[];
   readonly hasUsers: boolean;
-  /** The words after `kvadm move plan`. */
+  /** The words after `kvadm migrate plan`. */
   readonly plan: string;
   /** `wait` stops etcd when the command says so. `stop` does so at once, without a rehearsal. */
   readonly order: "wait" | "dry-run" | "stop";
@@ -30,9 +30,9 @@ export interface Site {
 
 const WAIT_MS = 300_000;
 const CLIENT = fileURLToPath(new URL("client.js", import.meta.url));
-const RUN = "kvadm move run prod --timeout 5m";
+const RUN = "kvadm migrate run prod --timeout 5m";
 const RESET = `
-if pgrep -u kvd; then kvadm move abort prod --force || true; fi
+if pgrep -u kvd; then kvadm migrate abort prod --force || true; fi
 for unit in etcd etcd-events store; do systemctl disable --now $unit || true; done
 if [ -e /run/pod ]; then kill -KILL $(cat /run/pod) || true; rm /run/pod; fi
 rm -rf /{etc,run}/systemd/system/{etcd,store}* /etc/{etcd*,default/etcd,kubernetes}
@@ -89,7 +89,7 @@ export class Trip {
     assert.deepEqual(await this.#ask(site), before);
     await this.#run("n1", site.onKvd ?? "");
     const onKvd = await this.#ask(site, "on kvd");
-    await onAll("kvadm move back prod --timeout 5m");
+    await onAll("kvadm migrate rollback prod --timeout 5m");
     await onAll(`if pgrep -u kvd; then exit 1; fi\n${site.start}`);
     assert.deepEqual(await this.#ask(site), onKvd);
     return `moved and came back, with the same rights for ${Object.keys(before.rights).length} kinds of client`;
@@ -97,7 +97,7 @@ export class Trip {
 
   /** If kvd does not understand the file or unit that a drawn site names, this follows the advice to name none. */
   async #plan({ plan, mayBeRefused }: Site): Promise<void> {
-    const attempt = (words: string) => this.#run("n1", `kvadm move plan ${words} --out prod > told`);
+    const attempt = (words: string) => this.#run("n1", `kvadm migrate plan ${words} --out prod > told`);
     await attempt(plan).catch((error: Error) => {
       if (!mayBeRefused || !error.message.includes("omit the file")) throw error;
       return attempt(plan.replace(/^\S+/, ""));

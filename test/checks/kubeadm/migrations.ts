@@ -67,7 +67,10 @@ export async function keepUp([node]: Nodes): Promise<void> {
   assert.doesNotMatch(await doctor(node), /is valid only until/);
 
   step("etcd's manifest comes back by accident, and kvd stops");
-  assert.match(await node.fails(8, quoted("kvadm migrate abort prod")), /kvadm move back copies all writes/);
+  assert.match(
+    await node.fails(8, quoted("kvadm migrate abort prod")),
+    /kvadm migrate rollback copies all writes/,
+  );
   const sums = "find /var/lib/etcd/member -type f | sort | xargs cksum";
   const before = await node.run(sums);
   await node.run("cp /etc/kubernetes/etcd.yaml /etc/kubernetes/manifests/");
@@ -84,19 +87,19 @@ export async function keepUp([node]: Nodes): Promise<void> {
 
   step("a site that has migrated with an earlier release gets its fence");
   await node.run("rm /var/lib/etcd/proxy");
-  assert.match(await doctor(node), /repeat kvadm move run/);
-  await node.run("kvadm move run prod");
+  assert.match(await doctor(node), /repeat kvadm migrate run/);
+  await node.run("kvadm migrate run prod");
   assert.doesNotMatch(await doctor(node), /this host/);
 }
 
 export async function rollBack(nodes: Nodes): Promise<void> {
   step("a year later, the way back is refused until etcd's programs and certificates are there");
   const [first] = nodes;
-  assert.match(await first.fails(9, "kvadm move back prod"), /ctr -n k8s.io images mount/);
+  assert.match(await first.fails(9, "kvadm migrate rollback prod"), /ctr -n k8s.io images mount/);
   const [mount = "", path, rehearsal] = block("images mount").split("\n");
   await onAll(nodes, (node) => node.run(mount));
   for (const name of ["etcd/server", "etcd/peer"]) await shorten(first, name, 0);
-  const refusal = await first.fails(8, `sleep 1; ${path}; kvadm move back prod`);
+  const refusal = await first.fails(8, `sleep 1; ${path}; kvadm migrate rollback prod`);
   const renewals = refusal.match(/kubeadm certs renew \S+ --config local.yaml/g) ?? [];
   assert.equal(renewals.length, nodes.length > 1 ? 2 : 1, refusal);
   await first.run([advised(block("kubeadm certs renew"), /^(printf .*)/m), ...renewals].join("\n"));

@@ -1,4 +1,3 @@
-import * as versions from "../../../src/core/base/cluster-version.ts";
 import { LoginTokens } from "../../../src/gateway/etcd/server/login-token.ts";
 import { OpenCall } from "../../../src/gateway/etcd/server/open-call.ts";
 import * as exchanges from "../../../src/gateway/http-api/exchange.ts";
@@ -16,17 +15,6 @@ export const CREDENTIAL_MUTANTS: readonly Mutant[] = [
     breaks: "any login token that decrypts is valid",
     ...detectedBy("gateway/etcd/server/login-token"),
     apply: () => override(LoginTokens.prototype, "matches", () => async () => true),
-  },
-  {
-    name: "login-mac-accepted",
-    breaks: "the login tokens of 0.8.0 stay valid after the upgrade is finished",
-    ...detectedBy("gateway/etcd/server/login-token"),
-    apply: () =>
-      override(
-        versions,
-        "hasRule",
-        (hasRule) => (version, rule) => rule !== "sealed-logins" && hasRule(version, rule),
-      ),
   },
   {
     name: "http-outlives-rotation",

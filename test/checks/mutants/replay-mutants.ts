@@ -1,5 +1,5 @@
 import * as versions from "../../../src/core/base/cluster-version.ts";
-import { OLD_LOGS } from "../../compat/old-logs.ts";
+import { OLD_LOGS } from "../../framework/fixtures/old-logs.ts";
 import { override } from "../../framework/override.ts";
 import { type Mutant, testFile } from "./mutant.ts";
 

@@ -31,7 +31,7 @@ const CONTRACT: Record<string, Record<string, readonly string[]>> = {
   "a removed node": {
     "fetch later writes": ["cluster-key-grants-access", "announcement-ignored"],
     "feed data to a node that knows of the removal, under any identity": ["stranger-needs-no-approval"],
-    "forge an etcd login token": ["login-secret-unchecked", "login-mac-accepted"],
+    "forge an etcd login token": ["login-secret-unchecked"],
     "use its backup key": ["backup-key-outlives-member"],
     "authenticate as a client with the certificate that kvadm gave it": ["node-certificate-is-client"],
   },

@@ -312,16 +312,16 @@ if [ -d /etc/etcd ]; then
   check "etcd starts" systemctl enable --now etcd
   check "and takes a key" etcd_client put store etcd
   check "the package installs" dpkg -i ./kvd.deb
-  check "a plan is made from the unit" kvadm move plan /etc/systemd/system/etcd.service --out moved
-  check "the move refuses while etcd is enabled" not kvadm move run moved
+  check "a plan is made from the unit" kvadm migrate plan /etc/systemd/system/etcd.service --out moved
+  check "the move refuses while etcd is enabled" not kvadm migrate run moved
   systemctl disable --now etcd
-  check "the move ends well" kvadm move run moved --ignore dry-run
+  check "the move ends well" kvadm migrate run moved --ignore dry-run
   check "the etcd listener has the key" equal "$(etcd_client get store --print-value-only)" etcd
   check "and takes another" etcd_client put store kvd
   check "kvd starts with the machine" systemctl is-enabled kvd kvd-backup.timer
   check "its backup follows" until_true 120 pgrep -u kvd -f 'backup run.* --follow .*--keep 7d'
   check "and has a full copy" until_true 120 kvadm backup ls /var/backups/kvd
-  check "the way back ends well" kvadm move back moved
+  check "the way back ends well" kvadm migrate rollback moved
   check "nothing of kvd runs" not pgrep -u kvd
   check "etcd starts again" systemctl enable --now etcd
   check "with what kvd has taken" equal "$(etcd_client get store --print-value-only)" kvd

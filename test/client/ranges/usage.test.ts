@@ -109,12 +109,3 @@ t.test(
     ]);
   },
 );
-
-t.test("a node before 0.3.0 is named as the reason why there is no sum", async (t) => {
-  const { world } = threeNodes();
-  for (const node of world.nodes)
-    node.intercept = ({ kind }) => (kind === "range" ? { kind, items: [], more: false } : undefined);
-  const client = world.client();
-  await t.rejects(world.resolve(client.usage()), { message: /runs a version before kvd 0\.3\.0/ });
-  client.close();
-});

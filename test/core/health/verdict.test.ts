@@ -62,15 +62,11 @@ t.test("writes need space at the leader and at a quorum", async (t) => {
   t.equal(judge(3, { n1: FULL }).state, "degraded");
 });
 
-t.test("the leader reports the full disks of members that run an earlier release", async (t) => {
+t.test("the leader reports the full disks of members that did not report", async (t) => {
   const mixed = (isQuorumFull: boolean) =>
-    judgeHealth({
-      ...clusterFacts(3, { n1: { replica: { isQuorumFull } }, n2: "unreported", n3: "unreported" }),
-      older: ["n2", "n3"],
-    });
+    judge(3, { n1: { replica: { isQuorumFull } }, n2: "unreported", n3: "unreported" });
   t.equal(mixed(true).writeOutage?.cause, "disk_full");
   t.equal(mixed(false).writeOutage, undefined);
-  t.match(mixed(false).riskOfStopping(["n1"]), "n2 runs an earlier release");
 });
 
 t.test("a read failure names the disk if that keeps the member behind", async (t) => {
@@ -154,12 +150,6 @@ t.test("an API that no member serves is an outage, and blocks no restart", async
   t.same(outagesIn({ n1: OFF, n2: OFF, n3: "down" }), []);
   t.same(outagesIn({ n1: { ...OFF, etcdMembers: ["n3"] }, n2: OFF, n3: "down" }), ["etcd"]);
   t.same(outagesIn({ n1: { ...DOWN, etcdMembers: ALL }, n2: DOWN, n3: "unreported" }), []);
-});
-
-t.test("a 0.9.0 member serves its APIs unless an alarm suggests otherwise", async (t) => {
-  const [n1, closed] = [{ ...SERVING, etcdMembers: ALL }, alarmed("certificate_unusable")];
-  t.same(judge(3, { n1 }).okToStop, ALL);
-  t.same(judge(3, { n1, n2: closed, n3: closed }).okToStop, ["n2", "n3"]);
 });
 
 t.test("while writes are refused, a stop has to preserve only what still works", async (t) => {

@@ -1,7 +1,6 @@
 import t from "tap";
-import { CLUSTER_0_2, CLUSTER_0_4 } from "../../../src/core/base/cluster-version.ts";
 import { decodeShape, encodeShape } from "../../../src/core/base/shape.ts";
-import { invalidReason, versionNeeded } from "../../../src/core/kv/command.ts";
+import { invalidReason } from "../../../src/core/kv/command.ts";
 import {
   etcdLeaseId,
   LEASE_IDS,
@@ -47,9 +46,5 @@ t.test(
     const grant = { kind: "lease-grant", ttlMs: 1000, ...leaseIdsOf(-1n) } as const;
     t.equal(invalidReason(grant), undefined);
     t.match(invalidReason({ ...grant, leaseId: 7 }), { code: "bad_request" });
-    t.equal(versionNeeded(grant), CLUSTER_0_4);
-    const needed = (bytes: number) =>
-      versionNeeded({ kind: "delete", key: new Uint8Array(bytes), previous: false });
-    t.same([needed(1024), needed(1025)], [CLUSTER_0_2, CLUSTER_0_4]);
   },
 );

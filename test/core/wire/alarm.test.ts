@@ -5,15 +5,8 @@ import { decodeAlarms, encodeAlarms } from "../../../src/core/wire/members/alarm
 
 const ALARM: Alarm = { kind: "behind", member: "a", group: ROOT_GROUP, severity: "warning", text: "fenced" };
 
-t.test("only the alarms of an older node are recognised by their texts", async (t) => {
-  const alarms = ["group 7: fenced: its hash differs", "group 3 has to wait: no descriptors", "odd"];
-  t.match(ownAlarmsOf({ name: "a", alarms }), [
-    { kind: "quarantined", member: "a", group: 7, severity: "critical", text: alarms[0] },
-    { kind: "at_limit", group: 0, severity: "warning" },
-    { kind: "other" },
-  ]);
-  const clusterAlarms = [ALARM, { ...ALARM, member: "b" }];
-  t.strictSame(ownAlarmsOf({ name: "a", alarms: ["fenced"], clusterAlarms }), [ALARM]);
+t.test("a node's own alarms are those of the cluster that name it", async (t) => {
+  t.strictSame(ownAlarmsOf({ name: "a", clusterAlarms: [ALARM, { ...ALARM, member: "b" }] }), [ALARM]);
 });
 
 t.test("an alarm of a later release keeps its severity and its text", async (t) => {

@@ -57,8 +57,8 @@ export const KEPT_SEEDS: readonly KeptSeed[] = [
   {
     seed: 54,
     run: "swarm",
-    about: "a request is repeated across the rise of the cluster version that binds it to its principal",
-    reaches: ["situation:repeat-across-upgrade", "situation:upgrade-finished"],
+    about: "an upgrade is finished under load",
+    reaches: ["situation:upgrade-finished"],
     needs: ({ upgradeAtMs }) => upgradeAtMs > 0,
   },
   {

@@ -37,7 +37,6 @@ function cluster(fault: Fault, at = [3]) {
           role: id === 1 ? "leader" : "follower",
           serving: id === 1,
           ballot: "1.1",
-          version: "0.8.0",
           clusterId: new Uint8Array(32),
           voters: ["n1", "n2", "n3"],
           alarms: [],

@@ -4,6 +4,7 @@ import type { NodeStatus } from "../../../src/core/wire/status-messages.ts";
 import { diagnose as explain } from "../../../src/tools/monitor/findings.ts";
 import { verdictOf } from "../../../src/tools/monitor/health-poll.ts";
 import type { PolledMember } from "../../../src/tools/monitor/poll.ts";
+import { withAlarm } from "../../framework/fixtures/polled.ts";
 
 const diagnose = (polled: readonly PolledMember[]) => explain(polled, verdictOf(polled));
 
@@ -27,7 +28,7 @@ function members(...different: readonly (Partial<NodeStatus> | undefined)[]): re
   const leading: Partial<NodeStatus> = { role: "leader", serving: true };
   return [0, 1, 2].map((index) => {
     const own = index in different ? different[index] : {};
-    const status = own && { ...WELL, ...(index === 0 ? leading : {}), ...own };
+    const status = own && { ...WELL, name: `n${index + 1}`, ...(index === 0 ? leading : {}), ...own };
     const address = { host: "127.0.0.1", port: 7400 + index };
     return {
       name: `n${index + 1}`,
@@ -65,12 +66,12 @@ t.test("each problem is reported with its subject, the most severe first", async
     ],
     [
       "a quarantined member",
-      members({}, { alarms: ["fenced: its hash is 7"] }),
+      members({}, withAlarm("n2", "quarantined", "fenced: its hash is 7")),
       { severity: "critical", subject: "n2", evidence: /^fenced/, remedy: /kvadm refetch n2$/ },
     ],
     [
       "an alarm",
-      members({}, { alarms: ["the clock jumped"] }),
+      members({}, withAlarm("n2", "other", "the clock jumped")),
       { subject: "n2", evidence: "the clock jumped" },
     ],
     ["damage", members({}, {}, { damaged: 2 }), { subject: "n3", evidence: /^2 log slots/ }],
@@ -104,7 +105,7 @@ t.test("each problem is reported with its subject, the most severe first", async
     t.equal(findings.length, 1, what);
     t.match(findings[0], expected, what);
   }
-  const outage = diagnose(members({ alarms: ["early"] }, undefined, undefined));
+  const outage = diagnose(members(withAlarm("n1", "other", "early"), undefined, undefined));
   t.match(outage, [
     { severity: "critical", subject: "cluster", remedy: /^start the unreachable members.*kvadm recover/ },
     { subject: "n2", consequence: /^the cluster is unavailable/ },
@@ -118,7 +119,7 @@ t.test("different digests at different slots are not reported", async (t) => {
 });
 
 t.test("an overload is reported with its sender, and with the command that shows its requests", async (t) => {
-  t.match(diagnose(members({}, { alarms: ["overloaded by web"] })), [
+  t.match(diagnose(members({}, withAlarm("n2", "overloaded", "overloaded by web"))), [
     { severity: "warning", evidence: "overloaded by web", remedy: /^kvadm top/ },
   ]);
 });
@@ -153,9 +154,9 @@ t.test("a problem is critical if requests fail", async (t) => {
     diagnose(members(...different)).map(({ severity, subject }) => `${severity} ${subject}`);
   t.same(found({}, { peers: [path("n3", { up: false })] }), ["warning n2", "warning n3"]);
   t.same(found({}, { peers: [path("n1", { up: false })] }), ["critical n2", "warning n1"]);
-  const full = { alarms: ["the quota of 1 MiB is used up"] };
-  t.same(found({}, full), ["warning n2"]);
-  t.same(found(full), ["critical cluster", "warning n1"]);
+  const full = (name: string) => withAlarm(name, "quota_full", "the quota of 1 MiB is used up");
+  t.same(found({}, full("n2")), ["warning n2"]);
+  t.same(found(full("n1")), ["critical cluster", "warning n1"]);
 });
 
 t.test("without a leader, only members that are down need to be started", async (t) => {

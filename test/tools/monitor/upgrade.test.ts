@@ -1,6 +1,5 @@
 import t from "tap";
 import {
-  CLUSTER_0_4,
   CLUSTER_0_5,
   CLUSTER_0_6,
   CLUSTER_0_9,
@@ -32,12 +31,12 @@ t.test("a downgrade is possible while a member runs a release newer than the clu
   t.strictSame(upgrade(CLUSTER_0_6, "0.6.0", "0.6.12").downgrade, { kind: "none" });
 });
 
-t.test(
-  "an upgraded node of an older cluster can be downgraded only to a release that reads its directory",
-  async (t) => {
-    t.strictSame(upgrade(CLUSTER_0_4, "0.4.0", "0.6.0").downgrade, { kind: "open", release: "0.5.0" });
-  },
-);
+t.test("a node of this release raises an older cluster to 0.12.0, and refuses earlier members", async (t) => {
+  const mixed = upgrade(CLUSTER_0_9, "0.11.0", "0.12.0", "0.13.0");
+  t.strictSame(mixed.downgrade, { kind: "open", release: "0.12.0" });
+  t.strictSame(refusedMembers(mixed), ["n1"]);
+  t.strictSame(refusedMembers(upgrade(CLUSTER_0_9, "0.11.0", "0.12.0")), []);
+});
 
 t.test("a downgrade can reach the oldest release that supports the cluster version", async (t) => {
   t.strictSame(upgrade(CLUSTER_0_6, "0.7.0", "0.8.0").downgrade, { kind: "open", release: "0.6.0" });

@@ -1,5 +1,4 @@
 import { toHex } from "../../../core/base/bytes.ts";
-import type { KeyFormat } from "../../../core/base/verifier.ts";
 import type { OwnRights } from "../../../core/kv/access/access-change.ts";
 import { keyTagOf } from "../../../core/kv/access/certified.ts";
 import { prefixGrant } from "../../../core/kv/access/grants.ts";
@@ -20,7 +19,6 @@ import { waitingFile, waitingToken } from "./token-file.ts";
 /** The desired principal for `kvadm key create --if-missing`. */
 interface WantedKey extends OwnRights {
   readonly id: string;
-  readonly format: KeyFormat;
   readonly hasPassword: boolean;
 }
 
@@ -38,7 +36,7 @@ export function ensureKey(run: Run, wanted: WantedKey, tell: Registration): Prom
 }
 
 async function ensure(run: Run, wanted: WantedKey, tell: Registration): Promise<Result> {
-  const { id, format } = wanted;
+  const { id } = wanted;
   const { out, cert } = filesOf(run);
   const found = await withAdmin(run, (client) => findPrincipal(client, id));
   if (found !== undefined) {
@@ -51,7 +49,7 @@ async function ensure(run: Run, wanted: WantedKey, tell: Registration): Promise<
       `'${taken}' exists, but this cluster has no principal ${id}: remove the file, or specify another`,
     );
   const waiting = out === undefined ? undefined : waitingToken(out, id);
-  return issueKey(run, { id, format, waiting, isRepeatable: true, verb: "created" }, tell);
+  return issueKey(run, { id, waiting, isRepeatable: true, verb: "created" }, tell);
 }
 
 async function completeFiles(run: Run, { id, keyTag = "" }: PrincipalItem): Promise<Result> {
@@ -84,7 +82,7 @@ async function completeFiles(run: Run, { id, keyTag = "" }: PrincipalItem): Prom
 
 /** The cluster does not reveal a password's hash, so only its presence is compared. */
 function refuseOtherRights(run: Run, wanted: WantedKey, found: PrincipalItem): void {
-  const { id, format, hasPassword } = wanted;
+  const { id, hasPassword } = wanted;
   if (
     rightsText(found) !== rightsText(wanted) ||
     found.roles !== undefined ||
@@ -93,10 +91,8 @@ function refuseOtherRights(run: Run, wanted: WantedKey, found: PrincipalItem): v
     throw differs(
       `${id} exists with different permissions or a different password: see kvadm key ls, and change it with kvadm key update`,
     );
-  if (run.args.has("format") && format !== found.format)
-    throw differs(
-      `the key of ${id} has format ${found.format}: kvadm key rotate ${id} --format ${format} replaces it`,
-    );
+  if (run.args.has("format") && found.format === 1)
+    throw differs(`the key of ${id} has format 1: kvadm key rotate ${id} replaces it`);
 }
 
 /** Independent of the order of the prefixes. */

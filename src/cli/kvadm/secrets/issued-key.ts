@@ -4,12 +4,10 @@
 import type { Client } from "../../../client/client.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
-import type { KeyFormat } from "../../../core/base/verifier.ts";
 import { keyTagOf } from "../../../core/kv/access/certified.ts";
 import { outputFile } from "../../../system/files/output-file.ts";
 import { formatToken, newToken, type Token, verifierOf } from "../../../system/io/principal-token.ts";
 import type { Run } from "../../shared/program/command.ts";
-import { warn } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { isLockLost, type LockCheck, withCommandLock } from "../command-lock.ts";
 import { withAdmin } from "./admin-client.ts";
@@ -23,7 +21,6 @@ export type Registration = (client: Client, verifier: Uint8Array) => Promise<unk
 
 interface Issue {
   readonly id: string;
-  readonly format: KeyFormat;
   /** A token left by an interrupted run. Its file is kept on failure, since it may be the only valid token. */
   readonly waiting?: Token | undefined;
   /** Output files that already contain a different secret. */
@@ -52,10 +49,10 @@ export function withKeyLock<T>(
 /** Creates a token, registers its verifier with the cluster, and reveals the token once that is confirmed. */
 export async function issueKey(
   run: Run,
-  { id, format, waiting, others = [], admitted = run, isRepeatable, verb }: Issue,
+  { id, waiting, others = [], admitted = run, isRepeatable, verb }: Issue,
   tell: Registration,
 ): Promise<Result> {
-  const made = waiting ?? newToken(id, format);
+  const made = waiting ?? newToken(id);
   const token = formatToken(made);
   const { out, cert } = filesOf(run);
   // A user with a certificate or a password can do without the token.
@@ -88,11 +85,6 @@ export async function issueKey(
   await certFile?.keep();
   await file?.keep();
   if (out === undefined) failIfSecretLost(run, `replace it with kvadm key rotate ${id}`);
-  if (format === 1)
-    warn(
-      run,
-      `this key has format 1, so anyone with a backup can use it; once nodes and its clients run 0.3.0 or later: kvadm key rotate ${id} --format 2`,
-    );
   return tokenResult({ id, token, out, cert, verb });
 }
 
@@ -155,9 +147,4 @@ export function filesOf({ args }: Run): Pick<Handed, "out" | "cert"> {
   );
   if (cert !== undefined && cert === out) throw usageError("--out and --cert must be different files");
   return { out, cert };
-}
-
-export function namedKeyFormat(run: Run): KeyFormat | undefined {
-  const text = run.args.optionalText("format");
-  return text === undefined ? undefined : (Number(text) as KeyFormat);
 }

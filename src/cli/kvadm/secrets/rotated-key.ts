@@ -4,7 +4,6 @@ import { usageError } from "../../../core/base/program-error.ts";
 import { keyTagOf } from "../../../core/kv/access/certified.ts";
 import type { PrincipalItem } from "../../../core/wire/reply-messages.ts";
 import { readKeyFileAgain } from "../../../system/io/key-file.ts";
-import { keysOf } from "../../../system/io/principal-token.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
@@ -12,7 +11,7 @@ import type { Result } from "../../shared/program/result.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
 import type { LockCheck } from "../command-lock.ts";
 import { findPrincipal, withAdmin } from "./admin-client.ts";
-import { filesOf, issueKey, namedKeyFormat, withKeyLock } from "./issued-key.ts";
+import { filesOf, issueKey, withKeyLock } from "./issued-key.ts";
 import { otherPrincipalsAt } from "./replaced-file.ts";
 import { waitingToken } from "./token-file.ts";
 
@@ -38,21 +37,16 @@ async function rotate(run: Run, { id, graceMs, others }: Rotation, checkLock: Lo
   const { out } = filesOf(run);
   const waiting = out === undefined ? undefined : waitingToken(out, id);
   const { admitted, present } = await lookUp(run, id, keyFilesAt(out));
-  const format = namedKeyFormat(run) ?? 2;
   if (present?.passwordTag !== undefined && !run.args.flag("keep-password"))
     throw usageError(
       `${id} also has a password, which would stay valid: remove it with kvadm key update ${id} --remove-password, ` +
         "or change it there with --password-file and add --keep-password here",
     );
-  if (waiting !== undefined) {
-    const begun = keysOf(waiting).pair === undefined ? 1 : 2;
-    if (begun !== format)
-      throw usageError(`first finish the rotation in '${out}.new', with --format ${begun}`);
+  if (waiting !== undefined)
     print(run, { note: `kvadm: resuming the interrupted rotation whose token is in ${out}.new\n` });
-  }
   return issueKey(
     run,
-    { id, format, waiting, others, admitted, isRepeatable: true, verb: "rotated" },
+    { id, waiting, others, admitted, isRepeatable: true, verb: "rotated" },
     async (client, verifier) => {
       checkLock();
       // A second request would end the old secret's grace period.

@@ -9,12 +9,7 @@ import { groupPoll, nodeName } from "../../../tools/monitor/group-poll.ts";
 import { awaitMembers, type PolledMember, votersOf } from "../../../tools/monitor/poll.ts";
 import { upgradeOf } from "../../../tools/monitor/upgrade.ts";
 import { dueMoves, showMove } from "../../../tools/shards/due-moves.ts";
-import {
-  refuseNodesWithoutRepairs,
-  refuseOlderNodes,
-  refuseUnreachable,
-  unsafe,
-} from "../../../tools/shards/map-guards.ts";
+import { refuseUnreachable, unsafe } from "../../../tools/shards/map-guards.ts";
 import type { Layout, Repair } from "../../../tools/shards/repairs.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { printForPeople, warn } from "../../shared/program/output.ts";
@@ -48,7 +43,6 @@ export function editMap(run: Run, plan: (layout: Layout) => readonly MapChange[]
   const isDryRun = run.args.flag("dry-run");
   return withClient(run, async (client) => {
     let members = await awaitMembers(client, timeoutOf(run));
-    refuseOlderNodes(members);
     const planned = (before: ShardView): Edit => editOf(before, members, plan);
     let edit = planned(await client.shards.view());
     const { repair } = edit;
@@ -111,7 +105,6 @@ function editOf(
   const map = changedMap(before.map, changes);
   if (typeof map === "string") throw usageError(map);
   if (repair === undefined) refuseUnreachable(before, map, members);
-  else refuseNodesWithoutRepairs(members);
   return { before, changes, repair, map };
 }
 

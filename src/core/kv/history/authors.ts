@@ -15,8 +15,8 @@ export type Author =
 export const ANONYMOUS: Author = { kind: "anonymous" };
 export const EXPIRY: Author = { kind: "expiry" };
 export const LEASE: Author = { kind: "lease" };
-/** The leader revokes expired leases under this name, which readers see as the author `lease`. */
-export const LEASE_SENDER = "kvd-expired-lease";
+/** Old logs revoke expired leases under this name, which readers see as the author `lease`. */
+const LEASE_SENDER = "kvd-expired-lease";
 
 /** Each author's number is its index. The order is part of the data format. */
 const NAMELESS: readonly Author[] = [ANONYMOUS, EXPIRY, LEASE];

@@ -1,11 +1,4 @@
-import {
-  CLUSTER_0_3,
-  CLUSTER_0_4,
-  CLUSTER_0_5,
-  CLUSTER_LATEST,
-  type ClusterVersion,
-  hasRule,
-} from "../../base/cluster-version.ts";
+import { CLUSTER_LATEST, type ClusterVersion, hasRule } from "../../base/cluster-version.ts";
 import type { Failure } from "../../base/errors.ts";
 import { ADVANCED_REVISION_MAX } from "../../base/limits.ts";
 import { field } from "../arguments/fields.ts";
@@ -24,8 +17,6 @@ export const advanceRevision = operation({
   result: {},
   // Any write advances an empty store to revision 1, so this step needs only write permission.
   access: ({ to }) => (to <= 1 ? "leases" : "admin"),
-  versionNeeded: ({ to, pastCompacted }) =>
-    to > ADVANCED_REVISION_MAX ? CLUSTER_0_5 : pastCompacted ? CLUSTER_0_4 : CLUSTER_0_3,
   valueCost: READS_NO_VALUE,
   apply(operation, draft) {
     const failure = operation.to > draft.revision && invalidTargetReason(operation.to, draft.wallMs);

@@ -1,4 +1,3 @@
-import { CLUSTER_0_3 } from "../../base/cluster-version.ts";
 import type { Failure } from "../../base/errors.ts";
 import { AUDIT_ENTRIES_MAX, AUDIT_ENTRIES_MIN } from "../../base/limits.ts";
 import { decodeShape } from "../../base/shape.ts";
@@ -18,7 +17,6 @@ export const auditNote = operation({
   fields: { notes: field("bytes", 1, "notes") },
   result: {},
   access: () => "admin",
-  versionNeeded: () => CLUSTER_0_3,
   valueCost: READS_NO_VALUE,
   apply(operation, { audit, wallMs, revision }) {
     const notes = decodeShape(AUDIT_NOTES, operation.notes);
@@ -40,7 +38,6 @@ export const limitAudit = operation({
   fields: { entries: field("count", 1, "entries", invalidLimitReason) },
   result: {},
   access: () => "admin",
-  versionNeeded: () => CLUSTER_0_3,
   acts: ({ entries }) => [{ what: "setting", detail: `set audit to ${entries} entries` }],
   valueCost: READS_NO_VALUE,
   apply({ entries }, { audit, revision }) {

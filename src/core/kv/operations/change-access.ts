@@ -1,5 +1,4 @@
 import { EMPTY_BYTES, ownedBytes } from "../../base/bytes.ts";
-import { CLUSTER_0_4 } from "../../base/cluster-version.ts";
 import { type Failure, failure } from "../../base/errors.ts";
 import { GRANTS_BYTES_MAX, PRINCIPALS_MAX } from "../../base/limits.ts";
 import { type AccessChange, accessChangeProblem, accessChangeText } from "../access/access-change.ts";
@@ -32,7 +31,6 @@ export const changeAccess = operation({
   access: () => "admin",
   // Permissions can be revoked even while the disk is full.
   needsSpace: ({ change }) => addsRow(change),
-  versionNeeded: () => CLUSTER_0_4,
   acts: ({ change }) => [{ what: "key", detail: accessChangeText(change) }],
   valueCost: READS_NO_VALUE,
   apply({ change }, draft) {

@@ -1,5 +1,4 @@
 import { concatBytes, copyBytes } from "../../base/bytes.ts";
-import { CLUSTER_0_5 } from "../../base/cluster-version.ts";
 import { type Failure, STILL_DELETING } from "../../base/errors.ts";
 import { SLOT_KEYS_MAX, TXN_DELETED_BYTES_MAX, TXN_KEYS_MAX } from "../../base/limits.ts";
 import { decodeShape } from "../../base/shape.ts";
@@ -46,7 +45,6 @@ export const clearRange = operation({
   access: ({ start, end }) => [{ access: "write", start, end }],
   changedKeysMax: ({ limit, scope }) =>
     limit === 0 || scope !== undefined ? SLOT_KEYS_MAX : Math.min(limit, SLOT_KEYS_MAX),
-  versionNeeded: () => CLUSTER_0_5,
   // Under a sharded prefix, other groups' commands are merged into the same audit entry.
   acts: (operation, { count, revision, more }) =>
     deletionActs(

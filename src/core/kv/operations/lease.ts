@@ -1,4 +1,4 @@
-import { CLUSTER_0_2, CLUSTER_0_4, hasRule } from "../../base/cluster-version.ts";
+import { hasRule } from "../../base/cluster-version.ts";
 import { failure } from "../../base/errors.ts";
 import { RANGE_READ_BYTES_MAX, SLOT_KEYS_MAX, VALUE_BYTES_MAX } from "../../base/limits.ts";
 import { count, field, flag, leaseId, owner, ttl } from "../arguments/fields.ts";
@@ -26,7 +26,6 @@ export const leaseGrant = operation({
   leaseIds: ({ leaseId }) => [leaseId],
   addsExpiries: () => true,
   needsSpace: () => true,
-  versionNeeded: ({ wideLeaseId }) => (wideLeaseId === undefined ? CLUSTER_0_2 : CLUSTER_0_4),
   valueCost: READS_NO_VALUE,
   apply(grant, draft) {
     const { leaseId: wanted, ttlMs, owner } = grant;

@@ -1,4 +1,4 @@
-import { CLUSTER_0_4, CLUSTER_0_8, hasRule } from "../../base/cluster-version.ts";
+import { hasRule } from "../../base/cluster-version.ts";
 import { count, field } from "../arguments/fields.ts";
 import { badRequest } from "../arguments/invalid-reasons.ts";
 import { invalidBackupNameReason, standInName, withReport } from "../watched-backups.ts";
@@ -24,7 +24,6 @@ export const noteBackup = operation({
   },
   result: {},
   access: () => "backup",
-  versionNeeded: () => CLUSTER_0_4,
   valueCost: READS_NO_VALUE,
   apply({ untilMs, name, ...progress }, draft) {
     const { sideLog, revision, author } = draft;
@@ -50,7 +49,6 @@ export const retireBackup = operation({
   fields: { name: field("backupName", 1, "backup's name", invalidBackupNameReason) },
   result: {},
   access: () => "admin",
-  versionNeeded: () => CLUSTER_0_8,
   acts: ({ name }) => [{ what: "setting", detail: `retired the backup ${name}` }],
   valueCost: READS_NO_VALUE,
   apply({ name }, { sideLog, revision, clusterVersion }) {

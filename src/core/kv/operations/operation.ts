@@ -1,4 +1,4 @@
-import { CLUSTER_0_2, type ClusterVersion } from "../../base/cluster-version.ts";
+import { CLUSTER_FLOOR, type ClusterVersion } from "../../base/cluster-version.ts";
 import type { Failure } from "../../base/errors.ts";
 import type { Access } from "../access/key-access.ts";
 import type { Fields, StoredFields, ValuesOf } from "../arguments/fields.ts";
@@ -81,7 +81,7 @@ const DEFAULT_TRAITS: Omit<Traits<unknown>, "isAudited"> = {
   leaseIds: () => [],
   addsExpiries: () => false,
   needsSpace: () => false,
-  versionNeeded: () => CLUSTER_0_2,
+  versionNeeded: () => CLUSTER_FLOOR,
 };
 
 type OperationWith<Kind, Required extends Fields, Optional extends Fields> = {

@@ -1,14 +1,9 @@
 import { ownedBytes } from "../../base/bytes.ts";
-import { CLUSTER_0_2, CLUSTER_0_4, type ClusterVersion, hasRule } from "../../base/cluster-version.ts";
+import { hasRule } from "../../base/cluster-version.ts";
 import { type Failure, failure } from "../../base/errors.ts";
-import {
-  KEY_BYTES_MAX,
-  KEY_BYTES_MAX_BEFORE_0_4,
-  ROTATION_GRACE_MS_MAX,
-  VERIFIER_BYTES,
-} from "../../base/limits.ts";
+import { KEY_BYTES_MAX, ROTATION_GRACE_MS_MAX, VERIFIER_BYTES } from "../../base/limits.ts";
 import { rightsProblem, rightsText, userNameProblem } from "../access/access-change.ts";
-import { extended, type Principal, ROLES_BEFORE_0_4 } from "../access/principal.ts";
+import { extended, type Principal } from "../access/principal.ts";
 import { type Field, field } from "../arguments/fields.ts";
 import { badRequest, tooLarge } from "../arguments/invalid-reasons.ts";
 import { withdrawalAct } from "../audit/withdrawals.ts";
@@ -20,7 +15,6 @@ import { READS_NO_VALUE } from "./value-cost.ts";
 
 /** Accepts typical certificate common names, and excludes characters that are special in headers or shells. */
 const ID_PATTERN = /^(?=.{1,64}$)[\w-]+(?:[.@:][\w-]+)*$/;
-const ID_PATTERN_BEFORE_0_4 = /^[\w-]+$/;
 
 export const principalCreate = operation({
   kind: "principal-create",
@@ -41,10 +35,6 @@ export const principalCreate = operation({
     const problem = rightsProblem({ role, prefix, grants: [] });
     return problem === undefined ? undefined : badRequest(problem);
   },
-  versionNeeded: ({ id, role, prefix }) =>
-    prefix.length > KEY_BYTES_MAX_BEFORE_0_4 || !ROLES_BEFORE_0_4.includes(role)
-      ? CLUSTER_0_4
-      : versionForId(id),
   acts: ({ id, role, prefix }) => [
     { what: "key", detail: `created ${id}, ${rightsText({ role, prefix, grants: [] })}` },
   ],
@@ -64,7 +54,6 @@ export function addPrincipal(
   const { id, role, prefix, verifier } = wanted;
   const { principals, serial } = draft;
   if (principals.get(id) !== undefined) return exists(id);
-  // Members before 0.3.0 would skip this step and diverge.
   if (hasRule(draft.clusterVersion, "disowned-leases")) disownLeases(id, draft);
   const principal = { role, prefix: ownedBytes(prefix), verifier: ownedBytes(verifier), former: undefined };
   principals.set(id, extended({ ...principal, ...(serial !== undefined && { serial }) }, wanted));
@@ -88,7 +77,6 @@ export const principalRotate = operation({
   },
   result: {},
   access: () => "admin",
-  versionNeeded: ({ id }) => versionForId(id),
   acts: ({ id }) => [withdrawalAct("rotated", id)],
   valueCost: READS_NO_VALUE,
   apply({ id, verifier, graceMs }, { principals, revision, timeMs }) {
@@ -113,7 +101,6 @@ export const principalRevoke = operation({
   },
   result: {},
   access: () => "admin",
-  versionNeeded: ({ id }) => versionForId(id),
   acts: ({ id }) => [withdrawalAct("revoked", id)],
   valueCost: READS_NO_VALUE,
   apply({ id }, draft) {
@@ -132,10 +119,6 @@ function disownLeases(owner: string, { expiries, timeMs }: Draft): void {
     const { owner: _, ...unowned } = lease;
     expiries.setLease(id, unowned);
   }
-}
-
-function versionForId(id: string): ClusterVersion {
-  return ID_PATTERN_BEFORE_0_4.test(id) ? CLUSTER_0_2 : CLUSTER_0_4;
 }
 
 function principalId(number: number): Field<"principalId"> {

@@ -1,4 +1,3 @@
-import { CLUSTER_0_3 } from "../../base/cluster-version.ts";
 import { count } from "../arguments/fields.ts";
 import { operation } from "./operation.ts";
 import { READS_NO_VALUE } from "./value-cost.ts";
@@ -15,7 +14,6 @@ export const raiseFloor = operation({
   fields: { revision: count(1, "revision") },
   result: { floor: count(26, "floor"), previousFloor: count(27, "floor") },
   access: () => "all-keys",
-  versionNeeded: () => CLUSTER_0_3,
   acts: (_, { floor, previousFloor }) =>
     floor > previousFloor
       ? [{ what: "compact", detail: `hid the history below revision ${floor} from etcd's clients` }]

@@ -1,4 +1,3 @@
-import { CLUSTER_0_3 } from "../../base/cluster-version.ts";
 import { badRequest } from "../arguments/invalid-reasons.ts";
 import { operation } from "./operation.ts";
 import { READS_NO_VALUE } from "./value-cost.ts";
@@ -14,7 +13,6 @@ export const resetTime = operation({
   fields: {},
   result: {},
   access: () => "admin",
-  versionNeeded: () => CLUSTER_0_3,
   acts: (_, { revision }) => [
     {
       what: "compact",

@@ -1,4 +1,3 @@
-import { CLUSTER_0_8 } from "../../base/cluster-version.ts";
 import type { Failure } from "../../base/errors.ts";
 import { type LeaderPolicyChange, policySettings } from "../../base/leader-policy.ts";
 import { MEMBERS_MAX } from "../../base/limits.ts";
@@ -17,7 +16,6 @@ export const setLeaderPolicy = operation({
   fields: { change: field("leaderPolicyChange", 1, "policy", invalidChangeReason) },
   result: {},
   access: () => "admin",
-  versionNeeded: () => CLUSTER_0_8,
   acts: ({ change }) =>
     policySettings(change).map(([name, value]) => ({ what: "setting", detail: `set ${name} to ${value}` })),
   valueCost: READS_NO_VALUE,

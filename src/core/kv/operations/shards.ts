@@ -1,5 +1,5 @@
 import { copyBytes } from "../../base/bytes.ts";
-import { CLUSTER_0_2, CLUSTER_0_12, CLUSTER_0_13 } from "../../base/cluster-version.ts";
+import { CLUSTER_0_13, CLUSTER_FLOOR } from "../../base/cluster-version.ts";
 import type { Failure } from "../../base/errors.ts";
 import { failure } from "../../base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
@@ -38,7 +38,7 @@ export const changeMap = operation({
     },
 });
 
-/** Like `changeMap`, but also allows repairs. A 0.2.0 node exits on this operation, so it cannot keep serving a lost group. */
+/** Like `changeMap`, but also allows repairs. */
 export const repairMap = operation({
   kind: "repair-map",
   type: 63,
@@ -49,9 +49,8 @@ export const repairMap = operation({
   acts: ({ changes }) => mapActs(changes),
   versionNeeded(operation) {
     const changes = decodeShape(MAP_REPAIRS, operation.changes);
-    const kinds = typeof changes === "string" ? [] : changes.map(({ kind }) => kind);
-    if (kinds.includes("hold-placement")) return CLUSTER_0_13;
-    return kinds.includes("set-size") ? CLUSTER_0_12 : CLUSTER_0_2;
+    const holds = typeof changes !== "string" && changes.some(({ kind }) => kind === "hold-placement");
+    return holds ? CLUSTER_0_13 : CLUSTER_FLOOR;
   },
   valueCost: READS_NO_VALUE,
   apply: (change, draft) =>

@@ -105,11 +105,7 @@ export function supportedChanges(
   changes: readonly MapChange[],
   version: number | undefined,
 ): readonly MapChange[] {
-  return changes.filter(
-    ({ kind }) =>
-      (kind !== "set-size" || hasRule(version, "group-sizes")) &&
-      (kind !== "hold-placement" || hasRule(version, "held-placement")),
-  );
+  return changes.filter(({ kind }) => kind !== "hold-placement" || hasRule(version, "held-placement"));
 }
 
 /** Applies the changes and returns the next epoch's map, or the reason for rejecting them. */

@@ -62,7 +62,6 @@ export const CLUSTER_FACTS = declaredMessage<kvd.ClusterFacts.$Properties, Clust
   members: names,
   groups: each(declaredMessage<kvd.GroupVoters.$Properties, GroupVoters>({ id: groupField, voters: names })),
   reports: each(REPORT),
-  older: names,
 });
 
 const HEALTH: PayloadCodec<HealthMessage> = declaredPayload(MESSAGE_TYPE.health, kvd.Health, {

@@ -1,5 +1,5 @@
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
-import { type AlarmKind, clusterAlarmsOf } from "../../../core/wire/alarm.ts";
+import type { AlarmKind } from "../../../core/wire/alarm.ts";
 import type { NodeView } from "../../../node/daemon/gateway-messages.ts";
 import type { AlarmMember, RangeRequest } from "../../../system/etcd-protocol/messages.generated.ts";
 
@@ -17,7 +17,7 @@ const HEALTH_KEY = Buffer.from("health");
 
 /** The alarms of all members, in etcd's terms. The listener serves only the root group. */
 export function etcdAlarms({ status, members, isFull }: NodeView): readonly AlarmMember[] {
-  const alarms = clusterAlarmsOf(status).filter(({ group }) => group === ROOT_GROUP);
+  const alarms = (status.clusterAlarms ?? []).filter(({ group }) => group === ROOT_GROUP);
   return members.flatMap(({ id, name }) => {
     const raised = new Set(
       alarms.flatMap(({ member, kind }) => (member === name && ETCD_ALARMS[kind]) || []),

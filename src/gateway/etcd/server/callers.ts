@@ -1,4 +1,3 @@
-import { hasRule } from "../../../core/base/cluster-version.ts";
 import type { Timers } from "../../../core/base/seams.ts";
 import { pause } from "../../../core/calls/pause.ts";
 import { authorOf, keyTagIn } from "../../../core/kv/access/certified.ts";
@@ -6,7 +5,7 @@ import { isTrusted, type Rights, rightsOf, trustedRights } from "../../../core/k
 import type { NodeView } from "../../../node/daemon/gateway-messages.ts";
 import { EtcdError, etcdError, invalid, isEtcdError } from "../../../system/etcd-protocol/errors.ts";
 import { matchesPassword, passwordBytes, warmUpPasswords } from "../../../system/io/passwords.ts";
-import { formatToken, parseToken, verifierOf } from "../../../system/io/principal-token.ts";
+import { parseToken, verifierOf } from "../../../system/io/principal-token.ts";
 import {
   ANONYMOUS,
   type Authentication,
@@ -179,11 +178,8 @@ export class Callers {
     if (!this.checks(rights)) throw etcdError("authNotEnabled");
     const table = this.#node.principals();
     const key = [password, `${name}.${password}`].map(parseToken).find((token) => token?.id === name);
-    if (key !== undefined && isGood(table.get(name), verifierOf(key), table.timeMs)) {
-      // Older members accept only the key itself.
-      const isUpgraded = hasRule(this.#node.view?.status.clusterVersion, "login-tokens");
-      return isUpgraded ? this.#tokens.issue({ ...key, verifier: verifierOf(key) }) : formatToken(key);
-    }
+    if (key !== undefined && isGood(table.get(name), verifierOf(key), table.timeMs))
+      return this.#tokens.issue({ ...key, verifier: verifierOf(key) });
     const hash = table.get(name)?.passwordHash;
     // An etcd snapshot may contain the hash of an empty password.
     const isRight = password !== "" && (await this.#passwords.check({ ...attempt, hash }));

@@ -3,12 +3,9 @@
 //
 // The encryption only hides the credential from those who see the token. It proves nothing, because a removed node
 // still has both inputs of the key. So each gateway also checks the credential itself, once per token.
-//
-// Until the upgrade to 0.9.0 is finished, the body is only a MAC of the verifier, which earlier releases expect.
 
-import { createCipheriv, createDecipheriv, createHmac, timingSafeEqual } from "node:crypto";
+import { createCipheriv, createDecipheriv, createHmac } from "node:crypto";
 import { present } from "../../../core/base/assert.ts";
-import { hasRule } from "../../../core/base/cluster-version.ts";
 import { VERIFIER_BYTES } from "../../../core/base/limits.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import { escapedText } from "../../../core/base/text/escaped-text.ts";
@@ -18,7 +15,7 @@ import type { Login } from "../../http-api/access/access.ts";
 import type { LocalNode } from "./local-node.ts";
 import { PasswordChecks, remember } from "./password-checks.ts";
 
-const TOKEN = /^kvd~([\w-]{1,86})~(?:([\w-]{43})|([\w-]{135}))$/;
+const TOKEN = /^kvd~([\w-]{1,86})~([\w-]{135})$/;
 const CIPHER = "aes-256-gcm";
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
@@ -47,7 +44,7 @@ export class LoginTokens {
   /** The caller must have verified the credential. */
   issue({ id, secret, verifier }: Credential): string {
     const key = present(this.#keys[0], "a cluster has a key for tokens");
-    const body = this.#isSealing ? seal(secret, sealingKey(key, id, verifier)) : macOf(key, id, verifier);
+    const body = seal(secret, sealingKey(key, id, verifier));
     const token = `kvd~${Buffer.from(id).toString("base64url")}~${body.toString("base64url")}`;
     remember(this.#checks, checkName(token, verifier), Promise.resolve(true));
     return token;
@@ -55,13 +52,11 @@ export class LoginTokens {
 
   /** Undefined for any other kind of token. `source` is the client's IP address. */
   loginOf(token: string, source: string): Login | undefined {
-    const [, encoded, mac, sealed = ""] = TOKEN.exec(token) ?? [];
+    const [, encoded, sealed = ""] = TOKEN.exec(token) ?? [];
     if (encoded === undefined) return undefined;
     const id = Buffer.from(encoded, "base64url").toString();
-    const body = Buffer.from(mac ?? sealed, "base64url");
+    const body = Buffer.from(sealed, "base64url");
     const proves = async (verifier: Uint8Array): Promise<boolean> => {
-      if (mac !== undefined)
-        return !this.#isSealing && this.#keys.some((key) => timingSafeEqual(body, macOf(key, id, verifier)));
       const secret = this.#keys.map((key) => unseal(body, sealingKey(key, id, verifier))).find(Boolean);
       return secret !== undefined && this.#checkOnce(token, { id, secret, verifier }, source);
     };
@@ -86,10 +81,6 @@ export class LoginTokens {
   get #keys(): readonly Uint8Array[] {
     return this.#node.view?.loginKeys ?? [];
   }
-
-  get #isSealing(): boolean {
-    return hasRule(this.#node.view?.status.clusterVersion, "sealed-logins");
-  }
 }
 
 /** Includes the verifier, because someone who knows two GCM keys can craft a body that opens under both. */
@@ -97,13 +88,8 @@ function checkName(token: string, verifier: Uint8Array): string {
   return createHmac("sha256", verifier).update(token).digest("base64");
 }
 
-function macOf(key: Uint8Array, id: string, verifier: Uint8Array): Buffer {
-  return createHmac("sha256", key).update(`${id}\0`).update(verifier).digest();
-}
-
-/** No id starts with a zero byte, so this key is never the body of an older token. */
 function sealingKey(key: Uint8Array, id: string, verifier: Uint8Array): Buffer {
-  return macOf(key, `\0${id}`, verifier);
+  return createHmac("sha256", key).update(`\0${id}\0`).update(verifier).digest();
 }
 
 /** Padding hides the secret's length. The nonce derives from the secret, so repeated logins share one token and one check. */

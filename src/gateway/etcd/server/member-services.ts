@@ -110,11 +110,10 @@ async function discardHidden(call: EtcdCall): Promise<void> {
   const { floor, compacted } = await readable(call);
   const wanted = floor - 1;
   if (wanted <= compacted) return;
-  // The leader retains the history that a backup needs, unless it runs 0.6.0.
-  const { history } = await call.port.read({ kind: "age", ageMs: 0 });
+  // The leader retains the history that a backup needs.
   await call.port.execute({
     kind: "compact",
-    revision: Math.min(wanted, history?.heldAbove ?? wanted),
+    revision: wanted,
     wanted,
   });
 }

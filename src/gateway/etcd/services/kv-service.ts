@@ -1,9 +1,6 @@
 import { BOUNDS } from "../../../core/base/bounds.ts";
-import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
-import { clearOperation, clearOrStep } from "../../../core/calls/clear.ts";
-import type { IdOptions } from "../../../core/calls/request-id.ts";
+import { clearOperation } from "../../../core/calls/clear.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
-import { NO_PAGES } from "../../../core/wire/port-codec.ts";
 import { etcdError, isEtcdError } from "../../../system/etcd-protocol/errors.ts";
 import { intervalOf, isOneKey } from "../../../system/etcd-protocol/intervals.ts";
 import type {
@@ -83,19 +80,15 @@ async function deleteRange(
     });
     return { header: call.header(revision), deleted: deleted ? 1 : 0 };
   }
-  const { revision, count } = await clearOrStep(
-    {},
-    (id) => clear(interval, call, id),
-    (id) => deleteInSteps(interval, call, id),
-  );
+  const { revision, count } = await clear(interval, call);
   return { header: call.header(revision), deleted: count };
 }
 
 /** Waits until the last key is removed, so that the caller's next read does not block. */
-async function clear(interval: KeyInterval, call: EtcdCall, id: IdOptions) {
+async function clear(interval: KeyInterval, call: EtcdCall) {
   const result = await call.port
     .with(call.rangeDeleteOptions)
-    .execute(clearOperation(interval, { limit: 0 }), NO_PAGES, id);
+    .execute(clearOperation(interval, { limit: 0 }));
   // The delete has succeeded even if this read fails, so the response must still arrive in time.
   const port = call.port.with({
     rights: undefined,
@@ -103,22 +96,6 @@ async function clear(interval: KeyInterval, call: EtcdCall, id: IdOptions) {
   });
   if (result.lastKey) await port.read({ kind: "get", key: result.lastKey }).catch(() => undefined);
   return result;
-}
-
-/** `id` names the first step. */
-async function deleteInSteps(interval: KeyInterval, call: EtcdCall, id: IdOptions) {
-  const extent = { kind: "up-to", keys: SLOT_KEYS_MAX } as const;
-  for (let count = 0; ; ) {
-    // The node drops a disconnected caller's requests, which would leave the range partially deleted.
-    const port = call.port.with({ ...call.rangeDeleteOptions, ...(count > 0 && { requester: undefined }) });
-    const step = await port
-      .execute({ kind: "delete-range", ...interval, extent }, NO_PAGES, count > 0 ? {} : id)
-      .catch((error: unknown) => {
-        throw count > 0 ? etcdError("timeout") : error;
-      });
-    count += step.count;
-    if (!step.more) return { revision: step.revision, count };
-  }
 }
 
 /** Runs one operation as a transaction. */

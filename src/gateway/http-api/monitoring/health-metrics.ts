@@ -10,13 +10,11 @@ export function healthMetrics({ name, health }: NodeStatus): readonly Metric[] {
   const cause =
     readOutage?.group === ROOT_GROUP ? "cut_off" : readFailures.find(({ member }) => member === name)?.cause;
   const role = health.groups[0]?.voters.includes(name) ? "voter" : "learner";
-  // During an upgrade these values are unknown, and a zero would raise a false alert.
-  const ifKnown = (value: number): number | undefined => (health.older.length === 0 ? value : undefined);
   return [
     scalar(
       "kvd_health_healthy",
       "1 if all members, links, disks and listeners are healthy",
-      ifKnown(Number(state === "healthy")),
+      Number(state === "healthy"),
     ),
     scalar(
       "kvd_health_serves_reads",
@@ -27,7 +25,7 @@ export function healthMetrics({ name, health }: NodeStatus): readonly Metric[] {
     scalar(
       "kvd_health_tolerated_failures",
       "how many more members may fail without an outage",
-      ifKnown(toleratedFailures),
+      toleratedFailures,
     ),
     scalar(
       "kvd_health_ok_to_stop",

@@ -113,7 +113,6 @@ export class Model {
   readonly #changeCounts: number[] = [0];
   /** Item `i` is the state at watermark `i + 1`. */
   readonly #metas: MachineMeta[] = [FRESH_META];
-  #repeatsAcrossUpgrade = 0;
 
   /** One past the last slot that was applied. */
   get watermark(): number {
@@ -123,11 +122,6 @@ export class Model {
   /** The executions of each slot, in order. */
   get executions(): ReadonlyMap<Slot, readonly Execution[]> {
     return this.#rows;
-  }
-
-  /** The number of requests that were executed before the upgrade and retried in time by a principal after it. */
-  get repeatsAcrossUpgrade(): number {
-    return this.#repeatsAcrossUpgrade;
   }
 
   keys(): IterableIterator<string> {
@@ -250,12 +244,6 @@ export class Model {
     return this.#executions.get(key);
   }
 
-  /** The highest sequence that was executed under a client's id without a principal; 0 if none was. */
-  lastUnboundSequence(client: Uint8Array): number {
-    const executions = this.#ofClients.get(keyText(client)) ?? [];
-    return executions.reduce((last, { command }) => Math.max(last, command.identity.sequence), 0);
-  }
-
   /** The last execution for the same client in the slots below `watermark`. */
   lastOfClient({ client }: Execution, watermark: number): Execution | undefined {
     return lastOf(this.#ofClients.get(client), (execution) => execution.slot < watermark);
@@ -304,10 +292,7 @@ export class Model {
     const known = this.#latestOf(bound);
     if (timeMs > deadlineMs || this.#isUsed(bound, sequence)) return;
     // Before the upgrade, a request's id had no principal. A repeat after the upgrade is still the same request.
-    if (this.#isUsed(command.identity.client, sequence)) {
-      this.#repeatsAcrossUpgrade++;
-      return;
-    }
+    if (this.#isUsed(command.identity.client, sequence)) return;
     if (mustWait(this.#store, command.operation)) return;
     const { clearings } = this.#store;
     for (const clearing of clearings)

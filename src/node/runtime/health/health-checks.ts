@@ -6,7 +6,6 @@
 // A check bypasses consensus, so it works without a quorum. It uses only what was observed after it began. Concurrent checks
 // share their packets, so the traffic between members is bounded however many clients ask.
 
-import { hasRule } from "../../../core/base/cluster-version.ts";
 import { type NodeId, ROOT_GROUP, roundOf } from "../../../core/base/ids.ts";
 import { FIRST_ID_LIMIT, TICK_MS } from "../../../core/base/limits.ts";
 import type { Timer } from "../../../core/base/seams.ts";
@@ -86,8 +85,7 @@ export class HealthChecks {
     const { round, report, origin = from } = message;
     if (target !== undefined) {
       const onward = peers.linkTo(target);
-      if (onward !== undefined && this.#sendsReports(target))
-        transport.sendMessage(onward, encodeHealth({ ...message, origin: from }));
+      if (onward !== undefined) transport.sendMessage(onward, encodeHealth({ ...message, origin: from }));
     } else if (report !== undefined) {
       for (const check of this.#checks)
         if (check.round !== undefined && check.round <= round && round <= this.#round)
@@ -137,8 +135,7 @@ export class HealthChecks {
     const roundTripMs = Math.min(ROUND_TRIP_MS_MAX, Math.max(0, ...peers.map(({ stats }) => stats.rttMs)));
     check.waitedMs += Math.min(SEND_MS, nowMs - Math.max(startMs, this.#tickedMs));
     const timeouts = check.waitedMs / (LINK_TIMEOUT_MS + 2 * roundTripMs);
-    const owesReport = (id: NodeId): boolean =>
-      check.round !== undefined && this.#sendsReports(id) && !reports.has(id);
+    const owesReport = (id: NodeId): boolean => check.round !== undefined && !reports.has(id);
     if (peers.some(({ id }) => (reached.includes(id) ? owesReport(id) && timeouts < 2 : timeouts < 1)))
       return;
     if (timeouts < 2 && this.#awaitsForwarded(check)) return;
@@ -169,10 +166,9 @@ export class HealthChecks {
     if (!commits.isWriting && checks.some((check) => this.#awaitsDisk(check)))
       disks.save(clock.nowMs(), true);
     const questions = checks.some(({ round = 0 }) => round > this.#round) ? this.#nextRound() : [];
-    for (const { id, link, stats } of peers) {
+    for (const { link, stats } of peers) {
       if (checks.some(({ startMs }) => stats.verifiedMs < startMs)) transport.measure(link, 1);
-      if (this.#sendsReports(id))
-        for (const question of questions) transport.sendMessage(link, encodeHealth(question));
+      for (const question of questions) transport.sendMessage(link, encodeHealth(question));
     }
   }
 
@@ -184,10 +180,6 @@ export class HealthChecks {
   #unlinked(): readonly NodeId[] {
     const { roster, peers, self } = this.#context;
     return roster.members.map(({ id }) => id).filter((id) => id !== self && peers.linkTo(id) === undefined);
-  }
-
-  #sendsReports(member: NodeId): boolean {
-    return hasRule(this.#context.disks.versionOf(member), "health-reports");
   }
 
   #peers(): readonly Peer[] {
@@ -208,7 +200,6 @@ export class HealthChecks {
     return {
       members: roster.members.map(({ name }) => name),
       groups: [{ id: ROOT_GROUP, voters: home.voters }, ...sharded],
-      older: this.#peers().flatMap(({ id }) => (this.#sendsReports(id) ? [] : [roster.nameOf(id)])),
     };
   }
 

@@ -222,14 +222,14 @@ export class LeaderPlacement {
 
   #announce(leader: NodeId): void {
     const intended = this.#intended;
-    const { self, survey, transport, groupRoster } = this.#context;
+    const { self, peers, transport, groupRoster } = this.#context;
     if (intended === undefined || (leader === self && this.attemptAgeMs < this.#attempt.lengthMs)) return;
     this.#intended = undefined;
     if (leader === self || (intended.reason === "named" && leader !== intended.to)) return;
     const done = { ...intended, to: leader };
     this.onMoved(done);
     for (const { id } of groupRoster.members) {
-      const link = survey.linkTo(id);
+      const link = peers.linkTo(id);
       if (link !== undefined) transport.sendMessage(link, encodeLeadMove(done));
     }
   }

@@ -7,7 +7,6 @@
 // prefers some leaders.
 
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
-import { type ClusterVersion, hasRule } from "../../../core/base/cluster-version.ts";
 import type { NodeId } from "../../../core/base/ids.ts";
 import type { LeaderPolicy } from "../../../core/base/leader-policy.ts";
 import { isMuchMore } from "../../../core/paxos/leader/best-leader.ts";
@@ -40,7 +39,6 @@ interface SurveyContext extends Pick<NodeDeps, "clock" | "processorMs"> {
   readonly roster: Pick<Roster, "members">;
   readonly transport: Pick<TransportService, "sendMessage" | "stats">;
   readonly peers: { linkTo(node: NodeId): LinkId | undefined };
-  readonly disks: { versionOf(node: NodeId): ClusterVersion };
 }
 
 interface Path {
@@ -94,13 +92,6 @@ export class Survey {
       this.#pathTo(path.to).exchanges.isFull ? path : { ...path, exchangeMs: path.distanceMs },
     );
     return { diskMs: this.#commits.lasting, lateMs: this.#lateness.lasting, isBusy: this.#isBusy, paths };
-  }
-
-  /** The link to a member that supports survey messages. */
-  linkTo(member: NodeId): LinkId | undefined {
-    const { peers, disks } = this.#context;
-    const link = peers.linkTo(member);
-    return link !== undefined && hasRule(disks.versionOf(member), "surveys") ? link : undefined;
   }
 
   hurry(): void {
@@ -160,9 +151,10 @@ export class Survey {
     const totals = new Map([...this.#paths].map(([id, { traffic = [] }]) => [id, traffic]));
     const own = this.traffic.own.map((total) => ({ ...total }));
     this.traffic.onRound(nowMs, totals.set(this.#context.self, own));
-    for (const id of this.#paths.keys()) if (this.linkTo(id) === undefined) this.#paths.delete(id);
+    for (const id of this.#paths.keys())
+      if (this.#context.peers.linkTo(id) === undefined) this.#paths.delete(id);
     for (const { id } of this.#context.roster.members) {
-      const link = this.linkTo(id);
+      const link = this.#context.peers.linkTo(id);
       if (link === undefined) continue;
       const path = this.#pathTo(id);
       if (nowMs - (path.question?.sentMs ?? nowMs) >= EXCHANGE_MS_MAX)
@@ -213,7 +205,7 @@ export class Survey {
 
   #report(metric: "typical" | "worst"): CostReport {
     const paths = [...this.#paths].flatMap(([to, { exchanges }]): PathCost[] => {
-      const link = this.linkTo(to);
+      const link = this.#context.peers.linkTo(to);
       const [stats, exchangeMs] = [
         link === undefined ? undefined : this.#context.transport.stats(link),
         exchanges[metric],

@@ -2,6 +2,7 @@ import { unreachable } from "../../../core/base/assert.ts";
 import { equalBytes, toHex } from "../../../core/base/bytes.ts";
 import {
   CLUSTER_0_2,
+  CLUSTER_FLOOR,
   CLUSTER_LATEST,
   type ClusterVersion,
   laterVersion,
@@ -120,9 +121,9 @@ export class PeerDisks {
     return 2 * (copies.length + 1) > others.length + 1;
   }
 
-  /** The root group's cluster version, which keeps nodes of earlier releases out. */
+  /** The version that every member has to support: the root group's, or the floor that its leader will raise it to. */
   get clusterVersion(): ClusterVersion {
-    return this.#clusterVersion();
+    return laterVersion(CLUSTER_FLOOR, this.#clusterVersion());
   }
 
   /**
@@ -175,7 +176,7 @@ export class PeerDisks {
     if ((hello.version ?? CLUSTER_0_2) < this.clusterVersion)
       return refused(
         "version",
-        `${this.#context.roster.nameOf(hello.node)} runs an earlier release than the cluster version: install kvd ${releaseOf(this.clusterVersion)} or later there`,
+        `${this.#context.roster.nameOf(hello.node)} runs an earlier release than the cluster requires: install kvd ${releaseOf(this.clusterVersion)} there`,
       );
     const disk = this.#diskOf(hello.node);
     const foreign = this.#foreignReason(hello);

@@ -1,4 +1,3 @@
-import { hasRule } from "../../../core/base/cluster-version.ts";
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { FieldWriter } from "../../../core/base/layout.ts";
 import type { Clock, Random } from "../../../core/base/seams.ts";
@@ -49,9 +48,8 @@ export class AuditNotes {
     return this.#home.state.machine.audit.uncertainties;
   }
 
-  /** Records an operator action on this node. The audit trail exists only once all members are upgraded. */
+  /** Records an operator action on this node. */
   add(note: Omit<AuditNote, "wallMs">): void {
-    if (!hasRule(this.#home.state.machine.clusterVersion, "audit-trail")) return;
     const client = this.#services.random.bytes(CLIENT_BYTES);
     const deadlineMs = Math.ceil(this.#home.time.timeMs) + TRYING_MS;
     // While the root group's time is stopped, later notes with the same text would be mistaken for retries.

@@ -34,7 +34,6 @@ import {
   OperatorRequests,
 } from "./operator/operator-requests.ts";
 import { ReadVotes } from "./reads/read-votes.ts";
-import { untimedReason } from "./reads/time-reads.ts";
 import type { Relay } from "./relay.ts";
 import { WaitNotices } from "./wait-notices.ts";
 import { identityOf } from "./writes/awaited-slots.ts";
@@ -324,10 +323,8 @@ export class Router {
    */
   #willPass(group: Group, origin: Origin, request: Request, atMs: number): boolean {
     if (group.state.machine.hasPassed(atMs)) return true;
-    const { isLeading, state } = group;
-    // A leader of an earlier version would drop the request. A node without any batch cannot tell the version.
-    const untimed = state.machine.hasBegun ? untimedReason(group.context) : undefined;
-    const refusal = isLeading ? group.writes.passTime(atMs) : untimed;
+    const { isLeading } = group;
+    const refusal = isLeading ? group.writes.passTime(atMs) : undefined;
     if (refusal !== undefined) group.replies.refuse(origin, refusal);
     else if (!isLeading) this.relay.send(origin, request, group.consensus.view.leader);
     return isLeading && refusal === undefined;

@@ -1,5 +1,4 @@
-import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { createServer, type Server } from "node:net";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DataDirectoryError, fileSystemError, isOutOfSpace } from "./data-directory-error.ts";
 import { KernelLock } from "./kernel-lock.ts";
@@ -16,19 +15,15 @@ interface Holder {
 
 /**
  * Lets only one process use a data directory, since LMDB itself lets several write. The kernel's lock on the
- * directory decides, also between containers. kvd 0.1.0 does not know that lock. It uses an abstract socket,
- * named by the directory's device and inode and visible only in its network namespace, and a file that names
- * its process. So this class takes those as well.
+ * directory decides, also between containers. A file names the process that holds it.
  */
 export class DirectoryLock {
   readonly #lock: KernelLock;
-  readonly #server: Server;
   /** Undefined when the lock was taken without writing a file. */
   readonly #file: string | undefined;
 
-  private constructor(lock: KernelLock, server: Server, file: string | undefined) {
+  private constructor(lock: KernelLock, file: string | undefined) {
     this.#lock = lock;
-    this.#server = server;
     this.#file = file;
   }
 
@@ -50,15 +45,7 @@ export class DirectoryLock {
     const lock = KernelLock.take(directory);
     if (lock === undefined) throw inUse(directory, readHolder(file));
     try {
-      const server = await listen(directory);
-      try {
-        const holder = readHolder(file);
-        if (holder !== undefined && isRunning(holder)) throw inUse(directory, holder);
-        return new DirectoryLock(lock, server, mark(file));
-      } catch (error) {
-        server.close();
-        throw error;
-      }
+      return new DirectoryLock(lock, mark(file));
     } catch (error) {
       lock.release();
       throw error;
@@ -71,7 +58,6 @@ export class DirectoryLock {
     } catch {
       // The file is stale once this process exits, and this error would mask the original disk error.
     }
-    await new Promise<void>((resolve) => this.#server.close(() => resolve()));
     this.#lock.release();
   }
 }
@@ -88,25 +74,6 @@ export function refuseSameProcessId(directory: string): void {
   const lock = KernelLock.take(directory);
   if (lock === undefined) throw inUse(directory, holder);
   lock.release();
-}
-
-function listen(directory: string): Promise<Server> {
-  const { dev, ino } = statSync(directory);
-  const server = createServer((socket) => socket.destroy());
-  return new Promise((resolve, reject) => {
-    server.on("error", (error: NodeJS.ErrnoException) => {
-      reject(
-        error.code === "EADDRINUSE"
-          ? inUse(directory, readHolder(join(directory, LOCK_FILE)))
-          : fileSystemError(directory, error),
-      );
-    });
-    // The leading zero byte makes it an abstract socket: no file is left behind.
-    server.listen({ path: `\0kvd-data-${dev}-${ino}` }, () => {
-      server.unref();
-      resolve(server);
-    });
-  });
 }
 
 function writeHolder(file: string): void {
@@ -133,10 +100,6 @@ function readHolder(file: string): Holder | undefined {
   return /^[0-9]+$/.test(pid) ? { bootId, pid, startTime } : undefined;
 }
 
-function isRunning(holder: Holder): boolean {
-  return holder.bootId === bootId() && startTimeOf(holder.pid) === holder.startTime;
-}
-
 function ownHolder(): Holder {
   const stat = readFileSync("/proc/self/stat", "utf8");
   return { bootId: bootId(), pid: stat.slice(0, stat.indexOf(" ")), startTime: parseStartTime(stat) };
@@ -146,14 +109,15 @@ function bootId(): string {
   return readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
 }
 
-/** Undefined for a process that has exited. That includes zombies, which no longer hold any files. */
-function startTimeOf(pid: string): string | undefined {
+/** A zombie holds no files, so it does not count. */
+function isRunning(holder: Holder): boolean {
   try {
-    const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
+    const stat = readFileSync(`/proc/${holder.pid}/stat`, "utf8");
     const state = stat.charAt(stat.lastIndexOf(")") + 2);
-    return state === "Z" || state === "X" ? undefined : parseStartTime(stat);
+    const isSame = holder.bootId === bootId() && parseStartTime(stat) === holder.startTime;
+    return isSame && state !== "Z" && state !== "X";
   } catch {
-    return undefined;
+    return false;
   }
 }
 

@@ -1,10 +1,5 @@
 import { concatBytes } from "../../../core/base/bytes.ts";
-import {
-  CLUSTER_0_12,
-  CLUSTER_AUTOMATIC_MAX,
-  hasRule,
-  laterVersion,
-} from "../../../core/base/cluster-version.ts";
+import { CLUSTER_0_5, CLUSTER_0_12, hasRule, laterVersion } from "../../../core/base/cluster-version.ts";
 import { BALLOT_ZERO, type NodeId, ROOT_GROUP, slot } from "../../../core/base/ids.ts";
 import { inLineage } from "../../../core/base/lineage.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
@@ -74,7 +69,7 @@ export function restoredState(source: RestoredSource, membership: Membership, cr
   // Only this version skips far enough. Another digest keeps out the members that an older release has restored without it.
   const [version, digestAt] = hasSixteenDigits(revision)
     ? ([CLUSTER_0_12, 4] as const)
-    : ([CLUSTER_AUTOMATIC_MAX, 0] as const);
+    : ([CLUSTER_0_5, 0] as const);
   return {
     mark: {
       watermark: slot(2),
@@ -86,7 +81,7 @@ export function restoredState(source: RestoredSource, membership: Membership, cr
         revision,
         compacted: revision - 1,
         stampBallot: BALLOT_ZERO,
-        // Members that 0.5.0 restores from the same snapshot must get the same state. The first batch raises the version.
+        // Members that 0.12.0 restores from the same snapshot must get the same state. The first batch raises the version.
         clusterVersion: laterVersion(version, machine.clusterVersion),
         // Snapshots from 0.2.0 have no timestamps. The first batch sets them.
         wall: machine.wall ?? { sinceMs: 1, lastMs: 1 },

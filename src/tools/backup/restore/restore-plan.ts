@@ -80,7 +80,7 @@ export async function planRestore(whole: BackupDirectory, wanted: Selection, job
     return { ...planOf(directory, { full, changes, atMs }, job), newest: newestFor(whole, series, job) };
   }
   const searched = named === undefined ? whole : directory;
-  throw damage ?? uncovered(searched, present(atMs, "the newest full copy reaches the last point in time"));
+  throw damage ?? uncovered(searched, present(atMs, "the newest full backup reaches the last point in time"));
 }
 
 function planOf(
@@ -113,7 +113,7 @@ function newestFor(directory: BackupDirectory, series: Series, { onNote }: Job):
     laterDamage = damage;
   });
   const revision = Math.max(...related.map(({ last }) => last?.revision ?? 0));
-  return { ...present(record, "the full copy has a record"), revision, laterDamage };
+  return { ...present(record, "the full backup has a record"), revision, laterDamage };
 }
 
 /** The point in time that a plan restores. */

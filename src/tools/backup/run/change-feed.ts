@@ -154,8 +154,7 @@ export async function copyChanges(
 function savedChange(change: KeyChange, corrected: Feed["corrected"]): SavedChange {
   const { key, author } = change;
   const { revision, time } = pointOfChange(change);
-  if (time === undefined)
-    throw new HistoryGap("changes lack timestamps until all members run 0.3.0 or later");
+  if (time === undefined) throw new HistoryGap("the history has changes without timestamps");
   const timeMs = corrected(time.getTime(), { key, revision });
   const put = change.kind === "delete" ? undefined : { ...change.record, timeLeftMs: change.timeLeftMs };
   return { key, revision, timeMs, author, put };

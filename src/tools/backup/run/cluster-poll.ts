@@ -30,16 +30,13 @@ type Facts = Pick<
 export interface ClusterPoll {
   readonly facts: Facts;
   readonly leader: PolledMember;
-  readonly answering: readonly PolledMember[];
   /** When the poll began, by the monotonic clock. */
   readonly startMs: number;
   /** The cluster's wall clock. */
   readonly clockMs: number;
   /** The latest change timestamp. */
   readonly changesMs: number;
-  /** Whether all members run 0.4.0 or later. */
-  readonly hasSideLog: boolean;
-  /** The shard map, if the cluster has ever had groups and all members run 0.5.0 or later. */
+  /** The shard map, if the cluster has ever had groups. */
   readonly map: ShardMap | undefined;
 }
 
@@ -59,8 +56,6 @@ export async function pollCluster(context: BackupContext, keep: KeepRule): Promi
   room?.onPoll(members);
   const { principals } = await client.principals({ signal: job.signal });
   const { map } = await client.shards.view({ signal: job.signal });
-  const hasGroupLogs =
-    map.nextGroup > EMPTY_MAP.nextGroup && hasRule(status.clusterVersion, "group-side-logs");
   const { clockMs, changesMs, untilMs } = timesOf(status.measures, members);
   const facts = {
     cluster_id: clusterId,
@@ -79,12 +74,10 @@ export async function pollCluster(context: BackupContext, keep: KeepRule): Promi
   return {
     facts,
     leader,
-    answering: members.filter((member) => member.status !== undefined),
     startMs,
     clockMs,
     changesMs,
-    hasSideLog: hasRule(status.clusterVersion, "side-log"),
-    map: hasGroupLogs ? map : undefined,
+    map: map.nextGroup > EMPTY_MAP.nextGroup ? map : undefined,
   };
 }
 

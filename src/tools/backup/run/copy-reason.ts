@@ -10,7 +10,6 @@ const TEXTS = {
   room: "the node on this disk needs the space used by incremental backups",
   upgrade: "the last one is from before the upgrade to 0.4.0",
   shards: "the changes may lack TTLs under a sharded prefix",
-  principal: "a principal is new, or has a new key",
   taken: "the remote has other files under the last one's name",
   downloaded: "the last one was downloaded from a remote",
 } as const;

@@ -28,8 +28,6 @@ import { type KeepRule, keepRuleOf } from "./thinning.ts";
 
 /** While nothing changes, a continuous backup writes a record only at this interval. */
 const IDLE_MS = 60_000;
-/** A continuous backup waits this long after a full backup before new principals cause another. */
-const FULL_COPY_PAUSE_MS = 5 * 60_000;
 /** A restore must apply all changes of a generation. So they may not outgrow both this and twice the full backup. */
 const CHANGES_BYTES_MIN = 256 * 2 ** 20;
 
@@ -99,7 +97,7 @@ export class Cycles {
         pollMembers(this.#context.client, NODE_TIMEOUT_MS).then((all) => room.onPoll(all)),
       ]);
     await room.onCycle(this.#shortfall, false);
-    if (error instanceof NoRoom && this.#lastPoll?.hasSideLog) await this.#holds.giveUp(this.#lastPoll.map);
+    if (error instanceof NoRoom && this.#lastPoll) await this.#holds.giveUp(this.#lastPoll.map);
   }
 
   /** Finds the series to continue, and binds the job to its cluster. The client itself would continue with a restored one. */
@@ -134,7 +132,7 @@ export class Cycles {
   }
 
   async #cycle(): Promise<Cycle> {
-    const { job, writer } = this.#context;
+    const { writer } = this.#context;
     if (this.#isFirstCycle) await writer.removeUnfinished();
     this.#chain = await this.#checks.refresh(this.#chain, this.#context);
     const saved = await this.#catchUp(this.#isFirstCycle);
@@ -148,10 +146,6 @@ export class Cycles {
     this.#shortfall = due !== undefined && full === undefined ? "no-copy" : undefined;
     const changes = full === undefined ? saved : saved + (await this.#catchUp(true));
     const removals = full === undefined ? { removed: [], thinned: [] } : await this.#thin(older, full);
-    if (this.#isFirstCycle && !this.#cluster.hasSideLog)
-      job.onNote(
-        "until all members run 0.4.0, only full backups have the exact leases, principals and audit trail",
-      );
     this.#isFirstCycle = false;
     if ("cause" in this.#chain) throw new HistoryGap(reasonText(this.#chain.cause));
     const { last } = this.#chain;
@@ -181,7 +175,7 @@ export class Cycles {
 
   /** Tells the cluster that this backup is alive. Call it every HOLD_RENEWAL_MS, also during a backup cycle. Never rejects. */
   async renewHolds(): Promise<void> {
-    if (this.#lastPoll?.hasSideLog) await this.#holds.renew();
+    if (this.#lastPoll) await this.#holds.renew();
   }
 
   /** Reports the backup's progress to the cluster. The backup is valid even if this fails. */
@@ -189,20 +183,15 @@ export class Cycles {
     if (untilMs === this.#reportedMs) return;
     this.#reportedMs = untilMs;
     const { client, job, settings } = this.#context;
-    const { hasSideLog, answering } = this.#cluster;
-    const until = new Date(untilMs);
-    const limits = { timeoutMs: NODE_TIMEOUT_MS };
-    await Promise.allSettled(
-      hasSideLog
-        ? [client.operator.noteBackup(until, { signal: job.signal }, settings.name)]
-        : answering.map(({ address }) => client.operator.reportBackup(address, until, limits)),
-    );
+    await Promise.allSettled([
+      client.operator.noteBackup(new Date(untilMs), { signal: job.signal }, settings.name),
+    ]);
   }
 
   #reasonForCopy(): CopyReason | undefined {
     if ("cause" in this.#chain) return this.#chain.cause;
     const { full, last } = this.#chain;
-    const { clockMs, hasSideLog, map } = this.#cluster;
+    const { clockMs, map } = this.#cluster;
     // The times within a generation never decrease, so they would stay in the future.
     if (isSetBack(last, clockMs)) return "clocks";
     if (full.folder === this.#taken) return "taken";
@@ -210,13 +199,8 @@ export class Cycles {
     if (ageMs >= this.#context.settings.fullEveryMs) return "age";
     if (last.folder_bytes - full.bytes > Math.max(CHANGES_BYTES_MIN, 2 * full.bytes)) return "size";
     if (this.#context.room?.gainsByCopy(last)) return "room";
-    if (hasSideLog && last.side === undefined) return "upgrade";
-    if (map && !followsAllGroups(last.group_logs)) return "shards";
-    if (hasSideLog) return undefined;
-    // Without a side log, only a full backup has the verifiers of the secrets.
-    const hasNewKey = last.principals.some((tag) => !full.principals.includes(tag));
-    if (hasNewKey && (this.#isFirstCycle || ageMs >= FULL_COPY_PAUSE_MS)) return "principal";
-    return undefined;
+    if (last.side === undefined) return "upgrade";
+    return map && !followsAllGroups(last.group_logs) ? "shards" : undefined;
   }
 
   async #copy(reason: CopyReason, keepsAll: boolean): Promise<BackupRecord> {
@@ -266,11 +250,11 @@ export class Cycles {
       const isDue =
         needsRecord || this.#hasLaterChanges || nextRecordMs(poll, last) - last.until_ms >= IDLE_MS;
       if (!hasChanged && !isDue) return 0;
-      const start = poll.hasSideLog && (await this.#holds.begin(poll.map));
+      const start = await this.#holds.begin(poll.map);
       const { record, hasLaterChanges } = await addIncrementalBackup(context, poll, last);
       this.#chain = { full, last: record };
       this.#hasLaterChanges = hasLaterChanges;
-      if (start) await this.#holds.release(start);
+      await this.#holds.release(start);
       const count = record.folder_changes - last.folder_changes;
       // The last write before a quiet period should not wait for the next cycle to become restorable.
       const repeats =

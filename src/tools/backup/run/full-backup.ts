@@ -70,16 +70,16 @@ export async function addFullBackup(
 /** The positions are taken before the snapshot, so the changes that follow overlap with it and none is missed. */
 async function startPositions(
   context: BackupContext,
-  { hasSideLog, map }: ClusterPoll,
+  { map }: ClusterPoll,
   last: BackupRecord | undefined,
 ): Promise<Pick<BackupRecord, "from" | "to" | "side" | "group_logs" | "after_gap">> {
-  const side = hasSideLog && (last?.side?.to ?? (await presentSidePosition(context)));
+  const side = last?.side?.to ?? (await presentSidePosition(context));
   const position = last?.to ?? (await presentPosition(context.client, context.job.signal));
   const logs = map && (await startGroupLogs(map, last?.group_logs, context));
   return {
     from: position,
     to: position,
-    ...(side && { side: { from: side, to: side } }),
+    side: { from: side, to: side },
     ...(logs && { group_logs: logs }),
     after_gap: last === undefined,
   };

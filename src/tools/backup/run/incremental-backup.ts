@@ -26,20 +26,19 @@ export function nextRecordMs({ facts, clockMs, changesMs }: ClusterPoll, last: B
 /** Rejects with HistoryGap unless the cluster continues the history of this record. */
 export async function hasChangedSince(
   context: BackupContext,
-  { hasSideLog, map }: ClusterPoll,
+  { map }: ClusterPoll,
   { side, group_logs, to, until_ms }: BackupRecord,
 ): Promise<boolean> {
   const { client, job } = context;
   const now = await presentPosition(client, job.signal);
-  if (side !== undefined && hasSideLog)
+  if (side !== undefined)
     return (
       !isQuiet(await sidePageAt(side.to, context)) ||
       !hasReached(to, now) ||
       !(await (group_logs && map ? areGroupsQuiet(group_logs, map, context) : true))
     );
   // Without a position in the side log, check only that the history reaches back to the record's time. A new cluster's does not.
-  if (side === undefined && hasReached(now, to) && (await passTime(client, until_ms, job.signal)))
-    return !hasReached(to, now);
+  if (hasReached(now, to) && (await passTime(client, until_ms, job.signal))) return !hasReached(to, now);
   throw new HistoryGap("the cluster's history does not reach back to the last backup");
 }
 

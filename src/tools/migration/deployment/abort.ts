@@ -45,7 +45,7 @@ async function abort(migration: Migration, force: boolean): Promise<Aborted> {
   if (journal.stage === "returned")
     throw unsafe(
       "returned",
-      "etcd has the data on this machine again: repeat kvadm move back on all machines, and then start etcd",
+      "etcd has the data on this machine again: repeat kvadm migrate rollback on all machines, and then start etcd",
     );
   if (journal.stage === "closed") return reopen(migration, journal);
   let lost: string | undefined;
@@ -87,7 +87,7 @@ async function abort(migration: Migration, force: boolean): Promise<Aborted> {
 }
 
 function wouldLose(lost: string): Error {
-  const message = `${lost}: kvadm move back copies all writes to etcd`;
+  const message = `${lost}: kvadm migrate rollback copies all writes to etcd`;
   return hinted("loseWrites", unsafe("would_lose_writes", message));
 }
 

@@ -116,7 +116,7 @@ export async function demandLastProcess(
       name: "dry-run",
       text: "no dry run has passed here since etcd last started, so kvd may admit other clients than etcd did",
     });
-  const remedy = `start etcd, and use kvadm move run ${plan.directory} --wait`;
+  const remedy = `start etcd, and use kvadm migrate run ${plan.directory} --wait`;
   const isAccepted = ({ name }: Obstacle) => name !== undefined && plan.ignored_flags.includes(name);
   demandNone(
     obstacles.filter((one) => !isAccepted(one)),
@@ -135,7 +135,7 @@ export async function demandLastProcess(
   job.onNote(
     `${facts.filter(Boolean).join(", and ")}\n` +
       `kvd uses the data in '${member.data_dir}', and the flags of ${origin}; ` +
-      `if etcd last ran with different ones, writes or client authentication settings are lost: in that case, run kvadm move abort, ${remedy}`,
+      `if etcd last ran with different ones, writes or client authentication settings are lost: in that case, run kvadm migrate abort, ${remedy}`,
   );
 }
 

@@ -9,7 +9,7 @@ import type { PlannedMember } from "./plan-file.ts";
 
 const TEXT = `This etcd member was migrated to kvd, and the data in this directory is outdated.
 While this file exists, etcd refuses to start: "both member and proxy directories exist".
-"kvadm move back" gives etcd the current data, and removes this file.
+"kvadm migrate rollback" gives etcd the current data, and removes this file.
 `;
 
 const fencePath = ({ data_dir }: PlannedMember): string => join(data_dir, "proxy");

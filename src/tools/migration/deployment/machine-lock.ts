@@ -17,7 +17,7 @@ export async function withMachineLock<Value>(
   use: () => Promise<Value>,
 ): Promise<Value> {
   const directory = machine.services.settingsDirectory;
-  const obstacle = "another kvadm move is running on this machine";
+  const obstacle = "another kvadm migrate is running on this machine";
   const endMs = performance.now() + waitMsMax;
   let made: string | undefined;
   for (let attempt = 0; ; attempt++) {

@@ -315,7 +315,9 @@ export function demandNone(obstacles: readonly Obstacle[], { directory }: Plan, 
   if (obstacles.length === 0) return;
   const names = [...new Set(obstacles.flatMap(({ name }) => name ?? []))];
   const accepting =
-    names.length === 0 ? "" : `, or accept the difference with kvadm move run ${directory} --ignore ${names}`;
+    names.length === 0
+      ? ""
+      : `, or accept the difference with kvadm migrate run ${directory} --ignore ${names}`;
   const lines = [
     ...obstacles.map(({ text }) => `blocking: ${text}`),
     `nothing was changed; ${remedy}${accepting}`,

@@ -195,7 +195,7 @@ export class Meeting {
         error.code === "EADDRNOTAVAIL" ? listen(undefined) : Promise.reject(error),
       );
     } catch (cause) {
-      const message = `cannot listen on TCP port ${port}: ${(cause as NodeJS.ErrnoException).code}; stop etcd, or the other kvadm move on this machine`;
+      const message = `cannot listen on TCP port ${port}: ${(cause as NodeJS.ErrnoException).code}; stop etcd, or the other kvadm migrate on this machine`;
       throw localError("port", message, cause);
     }
   }

@@ -173,7 +173,7 @@ export function entriesOf(log: Buffer, { log: name, raftIndex, lastIndex }: Choi
   if (entries.length >= lastIndex - raftIndex) return entries;
   const message =
     `etcd's logs reach index ${lastIndex}, but the newest file only ${raftIndex}, and the log of ${name} lacks some entries in between, ` +
-    "so writes may be missing: start etcd on all machines, and repeat kvadm move run with --wait; " +
+    "so writes may be missing: start etcd on all machines, and repeat kvadm migrate run with --wait; " +
     "if a member does not start, its data is damaged: replace it, or restore etcd from a snapshot, and create a new plan";
   throw new ProgramError(message, { reason: "unsafe", code: "incomplete" });
 }

@@ -29,7 +29,7 @@ const HEAD =
 export const PLAN = {
   name: "a plan",
   bytesMax: HAND_WRITTEN_BYTES_MAX,
-  advice: "specify the directory that kvadm move plan wrote",
+  advice: "specify the directory that kvadm migrate plan wrote",
 };
 
 export const PLANNED_MEMBER = z.strictObject({

@@ -47,7 +47,7 @@ export class RollCall {
       ? bound(address)
       : bound({ host: "::", port }).catch(() => bound({ host: "0.0.0.0", port }))
     ).catch((cause: NodeJS.ErrnoException) => {
-      const message = `kvd cannot bind UDP port ${port}: ${cause.code}; free it, or choose another with kvadm move plan --port`;
+      const message = `kvd cannot bind UDP port ${port}: ${cause.code}; free it, or choose another with kvadm migrate plan --port`;
       throw localError("port", message, cause);
     });
     const call = new RollCall(plan, own, socket);

@@ -107,7 +107,7 @@ async function ofOldEtcd(member: PlannedMember): Promise<readonly Local[]> {
       severity: "warning",
       evidence: `nothing prevents etcd from starting on the old data in ${member.data_dir}`,
       consequence: "it would serve that data as soon as kvd's port is free",
-      remedy: "repeat kvadm move run with the plan's directory on this machine; kvd keeps serving",
+      remedy: "repeat kvadm migrate run with the plan's directory on this machine; kvd keeps serving",
     });
   return found;
 }

@@ -134,8 +134,8 @@ async function rollBack(migration: Migration, { tool, isDryRun, force }: BackOpt
     if (error instanceof ProgramError && error.code === "old_file")
       throw withAdvice(
         error,
-        `do not start etcd yet; on the machines other than ${saver}, run kvadm move abort, ` +
-          `then kvadm member remove ${saver} once, and then kvadm move back`,
+        `do not start etcd yet; on the machines other than ${saver}, run kvadm migrate abort, ` +
+          `then kvadm member remove ${saver} once, and then kvadm migrate rollback`,
       );
     throw withAdvice(error, adviceAt(machine.journal()?.stage));
   }
@@ -168,7 +168,7 @@ function adviceAt(stage: Journal["stage"] | undefined): string {
   if (stage === "returned")
     return "etcd has the data here: repeat this command on all machines, and start etcd once it has the data on every remaining machine";
   if (stage === "closed")
-    return "the etcd listener is closed: repeat this command on all machines; to stay on kvd, run kvadm move abort on all, but only if none has reported that etcd has the data";
+    return "the etcd listener is closed: repeat this command on all machines; to stay on kvd, run kvadm migrate abort on all, but only if none has reported that etcd has the data";
   return "nothing was changed here; if a machine is permanently lost, run kvadm member remove first";
 }
 
@@ -197,7 +197,7 @@ async function returningOf(
   if (settings === null || (begun?.stage === "restoring" && !(await machine.hasAccepted())))
     throw unsafe(
       "not_moved",
-      "kvd is not serving on this machine: to cancel an incomplete migration, run kvadm move abort",
+      "kvd is not serving on this machine: to cancel an incomplete migration, run kvadm migrate abort",
     );
   const { members, revision } = await asAdmin(plan, plan.members, async (client) => {
     const { membership } = await client.operator.members({ signal: job.signal });
@@ -347,7 +347,7 @@ async function saveChecked(
     const { access } = await saveTo(sink, client, migration, endpointOf(member.endpoint));
     for (const { kind, text } of access.findings) {
       if (kind === "withdrawn")
-        reasons.push(`${text}; kvd cannot check that, so afterward run kvadm move back with --force`);
+        reasons.push(`${text}; kvd cannot check that, so afterward run kvadm migrate rollback with --force`);
       else if (kind === "unchecked" && isChecking) reasons.push(text);
       else if (kind === "advice") migration.say(text);
       else migration.job.onNote(text);

@@ -193,8 +193,8 @@ async function meet(migration: Migration, next: Prepared | Started, unlock: () =
   } catch (error) {
     const advice =
       machine.journal() === undefined
-        ? "nothing was changed here; etcd can start again, unless a machine needs kvadm move abort"
-        : "repeat this command on all machines, or run kvadm move abort on all and start etcd again";
+        ? "nothing was changed here; etcd can start again, unless a machine needs kvadm migrate abort"
+        : "repeat this command on all machines, or run kvadm migrate abort on all and start etcd again";
     throw withAdvice(error, advice);
   } finally {
     unlock();
@@ -228,12 +228,12 @@ function resumable({
   if ("open" in journal)
     throw unsafe(
       "other_move",
-      "this machine is being rolled back to etcd: finish with kvadm move back, or run kvadm move abort",
+      "this machine is being rolled back to etcd: finish with kvadm migrate rollback, or run kvadm migrate abort",
     );
   if (journal.plan === plan.cluster_id) return journal;
   throw unsafe(
     "other_move",
-    "this machine has started a migration with another plan: specify that plan, or cancel it with kvadm move abort",
+    "this machine has started a migration with another plan: specify that plan, or cancel it with kvadm migrate abort",
   );
 }
 

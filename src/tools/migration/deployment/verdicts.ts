@@ -291,7 +291,7 @@ function clientUrls(value: string, { settings: chosen }: Choices): Outcome {
     };
   }
   return blocking(
-    "without TLS, passwords and data cross the network in clear text: first give etcd a certificate and switch its clients to https, or run kvadm move plan --plain-http",
+    "without TLS, passwords and data cross the network in clear text: first give etcd a certificate and switch its clients to https, or run kvadm migrate plan --plain-http",
   );
 }
 

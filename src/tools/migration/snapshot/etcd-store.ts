@@ -89,7 +89,7 @@ export function firstAdminConflict({ users }: AuthStore, id: string): string | u
   if (!users.some(({ name, roles }) => name === id && !roles.includes(ROOT))) return undefined;
   return (
     `kvadm cluster new names its own admin "${id}", and etcd's user of that name would get all permissions; ` +
-    "create the node files with kvadm move plan, which chooses another name, or rename the user in etcd"
+    "create the node files with kvadm migrate plan, which chooses another name, or rename the user in etcd"
   );
 }
 

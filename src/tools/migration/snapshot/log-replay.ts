@@ -71,7 +71,7 @@ export function replayed(
     if (!replay.apply(message))
       throw new ProgramError(
         `only etcd can apply entry ${index} of its log, so a write may be missing from its files: ` +
-          "start etcd on all machines, put any key, and repeat kvadm move run with --wait",
+          "start etcd on all machines, put any key, and repeat kvadm migrate run with --wait",
         { reason: "unsafe", code: "incomplete" },
       );
   return { rows: replay.rows, leases: [...replay.leases.values()] };

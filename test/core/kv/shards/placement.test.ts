@@ -1,11 +1,8 @@
 import t from "tap";
 import { assert } from "../../../../src/core/base/assert.ts";
-import { CLUSTER_0_9, CLUSTER_0_12 } from "../../../../src/core/base/cluster-version.ts";
 import { type GroupId, type NodeId, nodeId } from "../../../../src/core/base/ids.ts";
 import { decodeShape, encodeShape } from "../../../../src/core/base/shape.ts";
-import { versionNeeded } from "../../../../src/core/kv/command.ts";
 import { EMPTY_MAP, SHARD_MAP, type ShardMap } from "../../../../src/core/kv/shards/map.ts";
-import { mapOperation, supportedChanges } from "../../../../src/core/kv/shards/map-change.ts";
 import { holdRelease, placementPlan, preferredLeaders } from "../../../../src/core/kv/shards/placement.ts";
 import { areLeadersEven } from "../../../../src/lab/shards/map-rules.ts";
 import { fc } from "../../../framework/fast-check.ts";
@@ -119,12 +116,6 @@ t.test("a group that had to shrink grows again with the cluster", async (t) => {
   }
   t.equal(sizeAt(placed(mapOf([[1, 2, 3, 4]]), nodesUpTo(5))), 5, "also if an earlier release has shrunk it");
   t.equal(sizeAt(placed(mapOf([[1, 2, 3]]), nodesUpTo(5))), 3);
-});
-
-t.test("a size is stored only once the upgrade is finished", async (t) => {
-  const plan = placementPlan(mapOf([[1, 2, 3, 4, 5]]), { members: nodesUpTo(3), available: nodesUpTo(3) });
-  const needed = (version: number) => versionNeeded(mapOperation(1, supportedChanges(plan, version)));
-  t.same([needed(CLUSTER_0_9), needed(CLUSTER_0_12)], [0, CLUSTER_0_12]);
 });
 
 t.test("a learner gets no group, but keeps those that it has", async (t) => {

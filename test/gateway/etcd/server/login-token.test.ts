@@ -1,14 +1,13 @@
 import { createHmac } from "node:crypto";
 import t from "tap";
-import { CLUSTER_0_8, CLUSTER_0_9 } from "../../../../src/core/base/cluster-version.ts";
 import { keylessVerifier } from "../../../../src/core/base/verifier.ts";
 import { LoginTokens } from "../../../../src/gateway/etcd/server/login-token.ts";
 import { hashPassword, passwordBytes } from "../../../../src/system/io/passwords.ts";
 import { newToken, verifierOf } from "../../../../src/system/io/principal-token.ts";
 
 const [LOGIN_KEY, NEXT_KEY] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)];
-const member = (clusterVersion = CLUSTER_0_9, loginKeys = [LOGIN_KEY]) =>
-  new LoginTokens({ view: { loginKeys, status: { clusterVersion } } } as never, { nowMs: () => 0 });
+const member = (loginKeys = [LOGIN_KEY]) =>
+  new LoginTokens({ view: { loginKeys } } as never, { nowMs: () => 0 });
 const accepts = (tokens: LoginTokens, token: string, { verifier }: { verifier: Uint8Array }) =>
   tokens.loginOf(token, "10.0.0.9")!.proves(verifier);
 const withPassword = async (text: string) => ({
@@ -26,9 +25,8 @@ t.test("a token works at any member, until its credential or the cluster key cha
   for (const credential of [key, password, await withPassword(`a${"é".repeat(50)}`)]) {
     const token = member().issue(credential);
     t.ok(await accepts(member(), token, credential));
-    t.ok(await accepts(member(CLUSTER_0_8), token, credential), "a member that has not applied the finish");
-    t.ok(await accepts(member(CLUSTER_0_9, [NEXT_KEY, LOGIN_KEY]), token, credential));
-    t.notOk(await accepts(member(CLUSTER_0_9, [NEXT_KEY]), token, credential));
+    t.ok(await accepts(member([NEXT_KEY, LOGIN_KEY]), token, credential));
+    t.notOk(await accepts(member([NEXT_KEY]), token, credential));
     t.notOk(await accepts(member(), token, changed));
     t.notOk(Buffer.from(token.split("~")[2]!, "base64url").includes(Buffer.from(credential.secret)));
   }
@@ -38,14 +36,12 @@ t.test("the cluster key and a stored verifier are not enough to make a token", a
   for (const stored of [key, password, { ...key, verifier: keylessVerifier(NEXT_KEY) }]) {
     for (const secret of [stored.verifier, Buffer.of()])
       t.notOk(await accepts(member(), member().issue({ ...stored, secret }), stored));
-    t.notOk(await accepts(member(), member(CLUSTER_0_8).issue(stored), stored), "the format of 0.8.0");
   }
 });
 
-t.test("until the upgrade is finished, tokens are those of 0.8.0", async (t) => {
+t.test("a token that is only a MAC of the verifier is no login", async (t) => {
   const mac = createHmac("sha256", LOGIN_KEY).update(`ada\0${password.verifier}`).digest("base64url");
-  t.equal(member(CLUSTER_0_8).issue(password), `kvd~YWRh~${mac}`);
-  t.ok(await accepts(member(CLUSTER_0_8), `kvd~YWRh~${mac}`, password));
+  t.equal(member().loginOf(`kvd~YWRh~${mac}`, "10.0.0.9"), undefined);
 });
 
 t.test("many logins and concurrent requests cost a member one password check", async (t) => {

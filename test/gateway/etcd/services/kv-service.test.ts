@@ -1,8 +1,4 @@
 import t from "tap";
-import { failure, KvdError } from "../../../../src/core/base/errors.ts";
-import { Writer } from "../../../../src/core/calls/writer.ts";
-import type { Operation } from "../../../../src/core/kv/command.ts";
-import { NodePort } from "../../../../src/gateway/port/node-port.ts";
 import { ALL_KEYS, bytes, pairs, SimulatedEtcdApi } from "./simulated-etcd-api.ts";
 
 const key = bytes("a");
@@ -65,39 +61,3 @@ t.test(
     t.equal((await api.wait(api.client.get("a", { revision: 2 }))).record?.version, 1);
   },
 );
-
-t.test("a cluster that cannot clear a range by one command deletes it in steps", async (t) => {
-  const api = await SimulatedEtcdApi.with(t, "a=1", "b=2", "c=3", "d=4");
-  const { execute } = NodePort.prototype;
-  let stepsLeft = 1;
-  t.capture(NodePort.prototype, "execute", async function (this: NodePort, operation: Operation) {
-    if (operation.kind !== "delete-range" || stepsLeft-- === 0)
-      throw new KvdError(failure("bad_request", "not_applied", "a member runs an earlier release"));
-    return execute.call(this, { ...operation, extent: { kind: "up-to", keys: 1 } });
-  });
-  await t.rejects(api.ask("KV.DeleteRange", ALL_KEYS), /timed out/, "an error must not deny the first step");
-  t.match(await api.ask("KV.DeleteRange", ALL_KEYS), { deleted: 3, header: { revision: 9 } });
-});
-
-t.test("a range delete whose outcome is unknown goes on in steps, and is executed only once", async (t) => {
-  for (const wasExecuted of [false, true]) {
-    const api = await SimulatedEtcdApi.with(t, "a=1", "b=2", "c=3");
-    const { execute } = NodePort.prototype;
-    const { begin, requestIdText } = Writer.prototype;
-    const begun = t.capture(Writer.prototype, "begin", begin);
-    const executed = t.capture(NodePort.prototype, "execute", async function (this: NodePort, ...args) {
-      const [operation] = args as Parameters<NodePort["execute"]>;
-      if (operation.kind !== "clear-range" || begun.calls.length > 0)
-        return Reflect.apply(execute, this, args);
-      // The old leader has got the command. Its successor refuses the repeat.
-      const sent = execute.call(this, wasExecuted ? operation : { ...operation, stepKeys: 2 ** 30 });
-      const id = await sent.then(
-        () => requestIdText(Reflect.get(begun.calls[0] ?? {}, "returned")),
-        (error: KvdError) => error.requestId,
-      );
-      throw new KvdError(failure("bad_request", "unknown", "a member runs an earlier release"), id);
-    });
-    t.match(await api.ask("KV.DeleteRange", ALL_KEYS), { deleted: 3 }, `executed before: ${wasExecuted}`);
-    for (const capture of [begun, executed]) capture.restore();
-  }
-});

@@ -3,7 +3,7 @@ import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
 import { ROOT_GROUP, slot } from "../../../../src/core/base/ids.ts";
 import { VERSION } from "../../../../src/core/base/version.ts";
 import { clusterReport, loneReport } from "../../../../src/gateway/process/console/cluster-report.ts";
-import { polled } from "../../../framework/fixtures/polled.ts";
+import { polled, withAlarm } from "../../../framework/fixtures/polled.ts";
 
 const FOLLOWER = {
   role: "follower",
@@ -19,13 +19,16 @@ const FOLLOWER = {
 } as const;
 const MEMBERS = polled([
   { status: { ...FOLLOWER, role: "leader", serving: true } },
-  { status: { ...FOLLOWER, alarms: ["fenced: its state differs"] } },
+  { status: { ...FOLLOWER, ...withAlarm("n2", "quarantined", "fenced: its state differs") } },
   { status: { ...FOLLOWER, applied: slot(5) } },
   { status: FOLLOWER },
 ]);
 
 t.test("the report says who is behind and what helps, and counts no learner as a spare voter", async (t) => {
-  const intact = MEMBERS.map((member) => ({ ...member, status: { ...member.status, alarms: [] } }));
+  const intact = MEMBERS.map((member) => ({
+    ...member,
+    status: { ...member.status, alarms: [], clusterAlarms: [] },
+  }));
   const later = intact.map((member) => (member.name === "n3" ? { ...member, status: undefined } : member));
   t.equal(clusterReport({ earlier: intact, later: intact }).spareVoters, 1);
   t.equal(clusterReport({ earlier: later, later }).spareVoters, 0);
@@ -51,7 +54,7 @@ t.test("a dead node makes the verdict degraded, and has one warning", async (t) 
   } as const;
   const intact = MEMBERS.map((member) => ({
     ...member,
-    status: { ...member.status, alarms: [], applied: slot(20_000) },
+    status: { ...member.status, alarms: [], clusterAlarms: [], applied: slot(20_000) },
   }));
   const later = intact.map((member) => ({
     ...member,

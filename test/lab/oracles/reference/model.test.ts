@@ -71,5 +71,4 @@ t.test("a request from before the upgrade is not executed again under its princi
     model.executions.get(slot(2))?.map(({ command }) => command.identity.sequence),
     [3],
   );
-  t.equal(model.repeatsAcrossUpgrade, 2);
 });

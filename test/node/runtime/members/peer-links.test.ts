@@ -1,8 +1,9 @@
 import t from "tap";
 import {
   CLUSTER_0_2,
-  CLUSTER_0_3,
-  CLUSTER_0_4,
+  CLUSTER_0_9,
+  CLUSTER_0_13,
+  CLUSTER_FLOOR,
   type ClusterVersion,
 } from "../../../../src/core/base/cluster-version.ts";
 import { BALLOT_ZERO, ballot, nodeId, ROOT_GROUP, slot } from "../../../../src/core/base/ids.ts";
@@ -44,6 +45,7 @@ function hello(fields: Partial<PeerHello> = {}): PeerHello {
     witnessEnd: 0,
     groupWitnesses: [],
     isCopy: false,
+    version: CLUSTER_FLOOR,
     ...fields,
   };
 }
@@ -133,38 +135,33 @@ t.test("nothing that a member says over our own link counts before it is written
   t.equal(links.memberOf(link), nodeId(1));
 });
 
-t.test("the cluster version keeps a node of an earlier release out", async (t) => {
+t.test("a node below the floor or the cluster version is refused, and told what to install", async (t) => {
   const { home, links } = harness([KNOWN]);
-  t.equal(links.judge(hello()).kind, "welcome");
-  home.clusterVersion = CLUSTER_0_3;
-  t.match(links.judge(hello()), { kind: "refused", code: "version" });
-  t.equal(links.judge(hello({ version: CLUSTER_0_3 })).kind, "welcome");
-  home.clusterVersion = CLUSTER_0_4;
-  t.match(links.judge(hello({ version: CLUSTER_0_3 })), {
+  t.match(links.judge(hello({ version: CLUSTER_0_9 })), {
     code: "version",
-    message: /^n1 .* install kvd 0\.4\.0/,
+    message: /^n1 .* install kvd 0\.12\.0/,
   });
-  t.equal(links.judge(hello({ version: CLUSTER_0_4 })).kind, "welcome");
+  t.equal(links.judge(hello()).kind, "welcome");
+  home.clusterVersion = CLUSTER_0_13;
+  t.match(links.judge(hello()), { code: "version", message: /^n1 .* install kvd 0\.13\.0/ });
+  t.equal(links.judge(hello({ version: CLUSTER_0_13 })).kind, "welcome");
 });
 
-t.test(
-  "the common version is that of the oldest member, and one that was not met counts as oldest",
-  async (t) => {
-    const { disks, roster } = harness([KNOWN]);
-    t.equal(disks.commonVersion, CLUSTER_0_2);
-    for (const { id } of roster.members) disks.onUp(hello({ node: id, version: CLUSTER_0_4 }));
-    t.equal(disks.commonVersion, CLUSTER_0_4);
-    disks.onUp(hello({ version: CLUSTER_0_3 }));
-    t.equal(disks.commonVersion, CLUSTER_0_3);
-  },
-);
+t.test("the common version is that of the oldest member, or the floor if one was not met", async (t) => {
+  const { disks, roster } = harness([KNOWN]);
+  t.equal(disks.commonVersion, CLUSTER_FLOOR);
+  for (const { id } of roster.members) disks.onUp(hello({ node: id, version: CLUSTER_0_13 }));
+  t.equal(disks.commonVersion, CLUSTER_0_13);
+  disks.onUp(hello());
+  t.equal(disks.commonVersion, CLUSTER_FLOOR);
+});
 
 t.test("an older node that is connected when the cluster version rises is cut off", async (t) => {
   const { home, links, closed } = harness([KNOWN]);
-  links.onUp(7 as LinkId, hello({ version: CLUSTER_0_3 }), false);
+  links.onUp(7 as LinkId, hello(), false);
   links.tick(0);
   t.same(closed, []);
-  home.clusterVersion = CLUSTER_0_4;
+  home.clusterVersion = CLUSTER_0_13;
   links.tick(1);
   t.same(closed, [7]);
 });

@@ -1,5 +1,4 @@
-import { existsSync, mkdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
-import { createServer } from "node:net";
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
@@ -23,28 +22,21 @@ t.test("one process has it open at a time", async (t) => {
   await second.close();
 });
 
-t.test("a lock file of a process that runs is respected, one of a process that is gone is not", async (t) => {
+t.test("the lock file names the holder, and one that is left behind locks nothing", async (t) => {
   const path = await initialised(t);
-  const bootId = readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
-  const stat = readFileSync(`/proc/${process.ppid}/stat`, "utf8");
-  const startTime = stat.slice(stat.lastIndexOf(")") + 2).split(" ")[19];
   const lock = join(path, "lock");
-  writeFileSync(lock, `${bootId} ${process.ppid} ${startTime}\n`);
-  t.equal(await codeOf(t, open(path)), "in_use");
-  const gone = [
-    `${bootId} ${process.ppid} 1`,
-    `${bootId} 4194303 ${startTime}`,
-    `other ${process.ppid} ${startTime}`,
-    "",
-  ];
-  for (const text of [...gone, "garbage ../.. x"]) {
+  const storage = await open(path);
+  const left = readFileSync(lock, "utf8");
+  await t.rejects(open(path), { message: new RegExp(`in use by process ${process.pid}:`) });
+  await storage.close();
+  for (const text of [left, "", "garbage ../.. x"]) {
     writeFileSync(lock, text);
     await (await open(path)).close();
   }
   t.notOk(existsSync(lock), "it goes with its process");
 });
 
-t.test("the kernel's lock decides where no socket and no process id of the other is seen", async (t) => {
+t.test("the kernel's lock decides where the process id of the other is not seen", async (t) => {
   const path = await initialised(t);
   const lock = present(KernelLock.take(path), "it is free");
   t.equal(KernelLock.take(path), undefined);
@@ -52,16 +44,6 @@ t.test("the kernel's lock decides where no socket and no process id of the other
   lock.release();
   await (await open(path)).close();
   present(KernelLock.take(path), "it goes with the storage").release();
-});
-
-t.test("kvd 0.1.0, which knows no lock of the kernel, is respected", async (t) => {
-  const path = await initialised(t);
-  const { dev, ino } = statSync(path);
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(`\0kvd-data-${dev}-${ino}`, resolve));
-  t.equal(await codeOf(t, open(path)), "in_use");
-  await new Promise((resolve) => server.close(resolve));
-  await (await open(path)).close();
 });
 
 t.test("a directory that one process makes is not made by another", async (t) => {

@@ -18,17 +18,15 @@
   delegate_to: localhost
   vars:
     ansible_become: false
-    kvd_is_old_kvadm: "{{ 'unknown command' in kvd_stoppable.stderr }}"
     kvd_cannot_reserve: >-
-      {{ 'unknown option' in kvd_reserved.stderr or '"writes_refused":true' in kvd_reserved.stdout }}
+      {{ '"writes_refused":true' in kvd_reserved.stdout }}
   check_mode: false
   block:
     - name: Wait until the cluster can serve without the node
       ansible.builtin.command: kvadm ok-to-stop {{ kvd_node.name | quote }} {{ kvd_access }}
       register: kvd_stoppable
-      until: kvd_stoppable.rc == 0 or kvd_is_old_kvadm
+      until: kvd_stoppable.rc == 0
       retries: "{{ kvd_tries }}"
-      failed_when: kvd_stoppable.rc != 0 and not kvd_is_old_kvadm
       changed_when: false
 
     # The retries outlast the reservation of an interrupted run.
@@ -40,14 +38,9 @@
       retries: "{{ kvd_tries | int + kvd_reserve_seconds | int // 5 }}"
       failed_when: kvd_reserved.rc != 0 and not kvd_cannot_reserve
       changed_when: false
-      when: not ansible_check_mode and not kvd_is_old_kvadm
+      when: not ansible_check_mode
 
     - name: Warn that the stop is not reserved
       ansible.builtin.debug:
-        msg: The stop is safe, but not reserved, because kvadm is older than 0.10.0 or writes are refused. Let no other job stop a node.
+        msg: The stop is safe, but not reserved, because writes are refused. Let no other job stop a node.
       when: kvd_reserved is not skipped and kvd_cannot_reserve
-
-    - name: Warn about an old kvadm
-      ansible.builtin.debug:
-        msg: The other voters are ready, but their links and disks were not checked. Install kvd 0.9.0 or later on the workstation.
-      when: kvd_is_old_kvadm

@@ -287,10 +287,6 @@ async function issue(run: Run): Promise<Result> {
   const principal = await withClient(run, (client) => findPrincipal(client, id));
   if (principal === undefined)
     throw usageError(`no principal is named '${id}'; create it with kvadm key create --id ${id} --cert FILE`);
-  if (principal.keyTag === undefined)
-    throw usageError(
-      "the cluster runs a version before 0.3.0, which does not support client certificates: upgrade it",
-    );
   const file = outputFile(run.args.optionalPath("out") ?? `${id}.pem`).path;
   const earlier = earlierCertificate(run, file, authority, principal);
   const text = earlier?.toString() ?? (await clientCertificate(run, file, principal));

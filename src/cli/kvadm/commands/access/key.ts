@@ -1,7 +1,6 @@
 import type { Client } from "../../../../client/client.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
-import type { KeyFormat } from "../../../../core/base/verifier.ts";
 import { furtherAccessText, type OwnRights } from "../../../../core/kv/access/access-change.ts";
 import { passwordTagOf } from "../../../../core/kv/access/certified.ts";
 import { effectiveGrants, isWritingRole } from "../../../../core/kv/access/principal.ts";
@@ -20,7 +19,7 @@ import { KEY_OPTIONS } from "../../../shared/syntax/key-options.ts";
 import { findPrincipal, withAdmin } from "../../secrets/admin-client.ts";
 import { CA_OPTION } from "../../secrets/certificate-options.ts";
 import { ensureKey, rightsText } from "../../secrets/ensured-key.ts";
-import { issueKey, namedKeyFormat, withKeyLock } from "../../secrets/issued-key.ts";
+import { issueKey, withKeyLock } from "../../secrets/issued-key.ts";
 import { rotateKey } from "../../secrets/rotated-key.ts";
 import { namesRights, RIGHTS_OPTIONS, wantedPasswordHash, wantedRights } from "./rights-options.ts";
 
@@ -32,9 +31,7 @@ const DATA_DIR = {
       "authenticate with the keys in this data directory instead of an admin key; -E must point to its node",
   },
 } as const;
-const FORMATS = ["1", "2"];
-/** Limits how long an unreachable member can delay key creation. */
-const VERSION_TIMEOUT_MS = 1_000;
+const FORMAT = { type: "string", choices: ["2"], describe: "the key format [2]" } as const;
 
 /** `kvadm key create|ls|update|rotate|revoke`. */
 export const keyCommand: Command = {
@@ -51,12 +48,7 @@ export const keyCommand: Command = {
         ...DATA_DIR,
         id: { type: "string", describe: "a name such as web or db1.example.org [random]" },
         ...RIGHTS_OPTIONS,
-        format: {
-          type: "string",
-          choices: FORMATS,
-          describe:
-            "the key format; 1 supports clients before 0.3.0, but anyone with a backup can use such a key [2]",
-        },
+        format: FORMAT,
         out: {
           type: "string",
           describe: "write the token to this new file with mode 0600, instead of printing it",
@@ -71,7 +63,6 @@ export const keyCommand: Command = {
         ["$0 key create --id nightly --role backup --out nightly.key", "for a backup job"],
         ["$0 key create --id deploy --out deploy.key", "write the token to a file"],
         ["$0 key create --id k8s --cert k8s.pem", "for an application that authenticates with a certificate"],
-        ["$0 key create --id legacy --format 1", "for an application that uses the 0.2.0 client"],
       ],
       run: create,
     },
@@ -112,11 +103,7 @@ export const keyCommand: Command = {
           type: "string",
           describe: "how long the old secret stays valid: 10m, 24h [none]",
         },
-        format: {
-          type: "string",
-          choices: FORMATS,
-          describe: "the key format; 2 is safe in backups and requires clients 0.3.0 or later [2]",
-        },
+        format: FORMAT,
         out: {
           type: "string",
           describe: "write the token to this file with mode 0600, replacing the old one",
@@ -129,7 +116,6 @@ export const keyCommand: Command = {
       },
       examples: [
         ["$0 key rotate web --grace 1h", "allow an hour to distribute the new token"],
-        ["$0 key rotate web --format 2", "replace a format 1 key after upgrading its clients"],
         [
           "$0 key rotate admin --data-dir /var/lib/kvd/main -E 10.0.0.1 --out admin.key",
           "recover a lost admin key; run as root on a node",
@@ -155,16 +141,14 @@ async function create(run: Run): Promise<Result> {
   if (invalid !== undefined) throw new KvdError(invalid);
   const { role, prefix, grants } = wantedRights(run);
   const passwordHash = (await wantedPasswordHash(run)) ?? "";
-  const format = namedKeyFormat(run) ?? (await withAdmin(run, newestFormat));
   const tell = (client: Client, verifier: Uint8Array) =>
-    // Members before 0.4.0 support only the first operation.
     grants.length === 0 && passwordHash === ""
       ? client.createPrincipal(id, { role, prefix, verifier })
       : client.changeAccess({ kind: "add-principal", id, role, prefix, grants, verifier, passwordHash });
-  const issue = () => issueKey(run, { id, format, isRepeatable: false, verb: "created" }, tell);
+  const issue = () => issueKey(run, { id, isRepeatable: false, verb: "created" }, tell);
   // An update of a revoked principal with this ID may still be running.
   if (!ifMissing) return run.args.has("id") ? withKeyLock(run, id, issue) : issue();
-  return ensureKey(run, { id, format, role, prefix, grants, hasPassword: passwordHash !== "" }, tell);
+  return ensureKey(run, { id, role, prefix, grants, hasPassword: passwordHash !== "" }, tell);
 }
 
 async function update(run: Run): Promise<Result> {
@@ -221,17 +205,6 @@ async function principalOf(client: Client, id: string): Promise<PrincipalItem> {
   const found = await findPrincipal(client, id);
   if (found === undefined) throw new KvdError(principalNotFound(id));
   return found;
-}
-
-/** Members older than 0.3.0 reject format 2 keys on their HTTP port. */
-async function newestFormat(client: Client): Promise<KeyFormat> {
-  // This request also discovers the members.
-  await client.principals();
-  const answers = await Promise.allSettled(
-    client.members.map(({ host, port }) => client.status({ host, port }, { timeoutMs: VERSION_TIMEOUT_MS })),
-  );
-  const hasOlder = answers.some((one) => one.status === "fulfilled" && /^0\.[12]\./.test(one.value.version));
-  return hasOlder ? 1 : 2;
 }
 
 async function revoke(run: Run): Promise<Result> {

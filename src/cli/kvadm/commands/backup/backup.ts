@@ -145,7 +145,7 @@ async function list(run: Run, listed: BackupDirectory): Promise<Result> {
       unreadable: [...directory.unreadable.keys()],
     },
     text: [
-      tableText(run, ["FULL COPY", "KEYS", "CHANGES", "SIZE", "ENCRYPTED", "MADE BECAUSE"], rows),
+      tableText(run, ["FULL BACKUP", "KEYS", "CHANGES", "SIZE", "ENCRYPTED", "MADE BECAUSE"], rows),
       "\n",
       ...directory.removed.map(removedLine),
       ...spans.map(spanLine),

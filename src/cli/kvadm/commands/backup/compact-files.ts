@@ -36,7 +36,6 @@ interface Shortened extends GroupLog {
 interface Compacted {
   readonly node: string;
   readonly logs: readonly Shortened[];
-  /** Also undefined for nodes older than 0.7.0. */
   readonly history: NodeSpace["history"] | undefined;
 }
 
@@ -239,9 +238,7 @@ function resultOf(run: Run, all: readonly Compacted[], isDry: boolean): Result {
   const counts = run.terminal.isOutputTty
     ? ["LOG ENTRIES DROPPED", freed, "ENTRIES KEPT"]
     : [isDry ? "ENTRIES_TO_FREE" : "ENTRIES_FREED", "BYTES", "KEPT"];
-  // Scripts also find the count of entries by the heading FREED, so the piped table repeats it in a last column.
-  const repeated = (cell: string): string[] => (run.terminal.isOutputTty || isDry ? [] : [cell]);
-  const header = ["NODE", ...counts, "LOG", "DISK", ...repeated(freed)];
+  const header = ["NODE", ...counts, "LOG", "DISK"];
   const shown = (bytes: number | null): string => (bytes === null ? "-" : formatBytes(bytes));
   const cells = rows.map((row) =>
     row.answered
@@ -252,7 +249,6 @@ function resultOf(run: Run, all: readonly Compacted[], isDry: boolean): Result {
           `${row.kept}`,
           shown(row.log_bytes),
           shown(row.disk_bytes),
-          ...repeated(`${row.slots}`),
         ]
       : [row.node, "no answer"],
   );

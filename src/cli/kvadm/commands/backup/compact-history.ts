@@ -69,9 +69,7 @@ export async function compactHistory(run: Run, asked: readonly AskedGroup[], tex
       ...(isSeveral && { groups: all.map(({ id, json }) => ({ group: id, ...json })) }),
     },
     text: all.flatMap(({ id, outcome }) =>
-      outcomeLines(outcome, isDry, !run.terminal.isOutputTty).map(
-        (line) => `${isSeveral ? `${groupName(id)}: ` : ""}${line}\n`,
-      ),
+      outcomeLines(outcome, isDry).map((line) => `${isSeveral ? `${groupName(id)}: ` : ""}${line}\n`),
     ),
   });
   const unsaved = all.reduce((sum, { json }) => sum + json.unsaved_revisions, 0);
@@ -94,11 +92,9 @@ async function forget(run: Run, group: AskedGroup, revision: number) {
       json: { compacted: allowed, unsaved_revisions },
       outcome: { revision, allowed, before: 0, compacted: allowed },
     };
-  // A 0.6.0 leader is unaware of backups, and discards whatever it is asked to.
-  const isGuarded = (await operator.historyReport(leaderIn(group).address)) !== undefined;
   // Compacting to revision 0 changes nothing and returns the current compaction point.
   const before = await operator.compact(0);
-  const compacted = await operator.compact(isGuarded ? revision : allowed, { force });
+  const compacted = await operator.compact(revision, { force });
   return {
     id,
     json: { compacted, revisions: compacted - before, unsaved_revisions },
@@ -106,13 +102,10 @@ async function forget(run: Run, group: AskedGroup, revision: number) {
   };
 }
 
-/** All live backups have saved the changes up to this revision. A follower reports it if the leader still runs 0.6.0. */
+/** All live backups have saved the changes up to this revision. */
 export async function savedRevision(group: AskedGroup): Promise<number> {
-  for (const { address, status } of new Set([leaderIn(group), ...group.members])) {
-    const report = status && (await group.operator.historyReport(address));
-    if (report !== undefined) return report.heldAbove ?? Number.POSITIVE_INFINITY;
-  }
-  return Number.POSITIVE_INFINITY;
+  const report = await group.operator.historyReport(leaderIn(group).address);
+  return report?.heldAbove ?? Number.POSITIVE_INFINITY;
 }
 
 interface Outcome {
@@ -128,13 +121,9 @@ interface Outcome {
 export function outcomeLines(
   { revision, allowed, before, compacted }: Outcome,
   isDry: boolean,
-  isPiped = false,
 ): readonly string[] {
   const [are, will] = isDry ? ["would be", "would be"] : ["are", "will be"];
-  const count = isPiped && !isDry ? `, ${compacted - before} revisions more than before` : "";
-  // Scripts read the revision and the count, even if nothing has changed.
-  const lines =
-    isPiped || compacted > before ? [`changes up to revision ${compacted} ${are} discarded${count}`] : [];
+  const lines = compacted > before ? [`changes up to revision ${compacted} ${are} discarded`] : [];
   if (compacted < allowed)
     lines.push(
       `a shard move still needs ${revisionsText(revision - compacted)}; try again when it has finished`,

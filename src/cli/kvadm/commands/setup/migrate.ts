@@ -26,7 +26,7 @@ const ETCD_TIMEOUT_MS = 10_000;
 const VALUE_CHARACTERS_MAX = 40;
 const VERDICTS = ["carried over", "not needed", "ignored", "blocking"];
 
-const PLAN = { plan: { type: "string", describe: "the directory that kvadm move plan wrote" } } as const;
+const PLAN = { plan: { type: "string", describe: "the directory that kvadm migrate plan wrote" } } as const;
 const DIR = {
   dir: {
     type: "string",
@@ -67,11 +67,11 @@ const planCommand: Command = {
     ...ETCD_LOGIN_OPTIONS,
   },
   examples: [
-    ["$0 move plan", "on an etcd host: check whether anything blocks the migration"],
-    ["$0 move plan --out prod", "then copy prod to the other machines"],
-    ["$0 move plan --user root:PASSWORD --out prod", "authenticate to etcd as root"],
+    ["$0 migrate plan", "on an etcd host: check whether anything blocks the migration"],
+    ["$0 migrate plan --out prod", "then copy prod to the other machines"],
+    ["$0 migrate plan --user root:PASSWORD --out prod", "authenticate to etcd as root"],
     [
-      "$0 move plan etcd-events.service --port 7401 --out events",
+      "$0 migrate plan etcd-events.service --port 7401 --out events",
       "select one of several etcd instances on this machine",
     ],
   ],
@@ -95,11 +95,11 @@ const runCommand: Command = {
   },
   examples: [
     [
-      "$0 move run prod --dry-run",
+      "$0 migrate run prod --dry-run",
       "while etcd runs: start a trial node, and compare its responses with etcd's",
     ],
-    ["$0 move run prod --wait", "run on every machine; retry on failure"],
-    ["$0 move run prod --timeout 10m", "wait longer than 2m for the other machines"],
+    ["$0 migrate run prod --wait", "run on every machine; retry on failure"],
+    ["$0 migrate run prod --timeout 10m", "wait longer than 2m for the other machines"],
   ],
   run: toKvd,
 };
@@ -110,13 +110,13 @@ const abortCommand: Command = {
   details: "Run this on every machine. It refuses to abort if writes would be lost.",
   positionals: PLAN,
   options: { ...DIR, force: { type: "boolean", describe: "abort even if writes would be lost" } },
-  examples: [["$0 move abort prod", "then start etcd; its data directory is unchanged"]],
+  examples: [["$0 migrate abort prod", "then start etcd; its data directory is unchanged"]],
   run: abort,
 };
 
-const backCommand: Command = {
-  usage: "back <plan>",
-  aliases: ["rollback"],
+const rollbackCommand: Command = {
+  usage: "rollback <plan>",
+  aliases: ["back"],
   describe: "roll back a migration",
   details:
     "Run this on every machine. It stops kvd and creates an etcd data directory that includes all writes " +
@@ -130,16 +130,16 @@ const backCommand: Command = {
       describe: "roll back even if etcd would treat a client differently, or its quota is too small",
     },
   },
-  examples: [["$0 move back prod", "then start etcd on every machine"]],
+  examples: [["$0 migrate rollback prod", "then start etcd on every machine"]],
   run: toEtcd,
 };
 
-/** `kvadm move`. */
+/** `kvadm migrate`. */
 export const migrateCommand: Command = {
-  usage: "move",
-  aliases: ["migrate"],
+  usage: "migrate",
+  aliases: ["move"],
   describe: "migrate an etcd cluster to kvd, or roll back",
-  commands: [planCommand, runCommand, abortCommand, backCommand],
+  commands: [planCommand, runCommand, abortCommand, rollbackCommand],
 };
 
 async function plan(run: Run): Promise<Result> {
@@ -216,7 +216,7 @@ function siteLines({ etcd, members }: SiteReport): string {
     endpoint,
     settings["etcd.listen"] ?? "-",
     data_dir,
-    is_assumed ? "assumed; kvadm move run looks for its own" : "read",
+    is_assumed ? "assumed; kvadm migrate run looks for its own" : "read",
   ]);
   return (
     `etcd ${version}: ${keys} keys, ${leases} leases and ${users.length} users at revision ${revision}, in ${formatBytes(bytes)}; ` +
@@ -246,7 +246,7 @@ function nextSteps({ configurations, problems, files }: SiteReport, directory: s
   if (directory === undefined) return "nothing blocks the migration; write its plan with --out DIR\n";
   return [
     `${directory}: the plan, with secrets; copy the directory to each machine, and open kvd's UDP port between them\n`,
-    `then run kvadm move run ${directory} --wait on each machine: it does a dry run, and tells you when to stop etcd\n`,
+    `then run kvadm migrate run ${directory} --wait on each machine: it does a dry run, and tells you when to stop etcd\n`,
   ];
 }
 
@@ -272,7 +272,7 @@ async function onMachine<Value>(
     waitMsMax: namedTimeoutOf(run) ?? WAIT_MS_MAX,
     login: await etcdLoginOf(run),
   };
-  const consequence = "repeat the command on all machines, or run kvadm move abort";
+  const consequence = "repeat the command on all machines, or run kvadm migrate abort";
   const value = await runJob(run, consequence, (job, clearProgress) => {
     const say = (text: string): void => {
       clearProgress();

@@ -1,8 +1,7 @@
 import type { Client } from "../../../../client/client.ts";
 import {
-  CLUSTER_0_9,
-  CLUSTER_0_12,
   CLUSTER_0_13,
+  CLUSTER_FLOOR,
   CLUSTER_LATEST,
   releaseOf,
 } from "../../../../core/base/cluster-version.ts";
@@ -32,13 +31,6 @@ import { demandYes } from "../../../shared/terminal/confirmation.ts";
 const RELEASE = releaseOf(CLUSTER_LATEST);
 /** The user-visible features that each cluster version enables. */
 const ENABLED = [
-  [
-    CLUSTER_0_9,
-    "etcd login tokens that cannot be forged from a node's files; etcd clients must log in again",
-  ],
-  [CLUSTER_0_9, "rejection of a fencing token whose lock key was overwritten"],
-  [CLUSTER_0_9, "backup monitoring that continues after a cluster is restored"],
-  [CLUSTER_0_12, "shard groups that regain their size after the cluster has shrunk"],
   [CLUSTER_0_13, "numeric comparisons with < and > in transactions"],
   [CLUSTER_0_13, "a history that keeps the TTL of every replaced key, for restores and exports"],
   [CLUSTER_0_13, "lease ids that etcdctl cannot mistake for one another"],
@@ -92,7 +84,7 @@ function statusResult(members: readonly PolledMember[]): Result {
       releasesText(upgrade) + (silent.length === 0 ? "" : `; no answer from ${silent.join(", ")}`),
     ],
     ["cluster", `version ${rules}`],
-    ["way back", downgradeText(upgrade)],
+    ["downgrade", downgradeText(upgrade)],
   ];
   if (isUnfinished || refusedMembers(upgrade).length > 0)
     rows.push(["next step", obstacle ?? "kvadm upgrade finish"]);
@@ -108,6 +100,8 @@ function statusResult(members: readonly PolledMember[]): Result {
 function obstacleOf(upgrade: Upgrade): string | undefined {
   const { silent, newest, downgrade } = upgrade;
   if (downgrade.kind === "unknown") return `use the kvadm of ${newest}, which a member runs`;
+  const skipping = membersBefore(CLUSTER_FLOOR, upgrade);
+  if (skipping.length > 0) return `install ${releaseOf(CLUSTER_FLOOR)} on ${skipping.join(", ")} first`;
   const older = membersBefore(CLUSTER_LATEST, upgrade);
   if (older.length > 0) return `install ${VERSION} on ${older.join(", ")}`;
   if (silent.length > 0)

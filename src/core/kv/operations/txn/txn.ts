@@ -1,10 +1,4 @@
-import {
-  CLUSTER_0_2,
-  CLUSTER_0_3,
-  CLUSTER_0_4,
-  CLUSTER_0_13,
-  hasRule,
-} from "../../../base/cluster-version.ts";
+import { CLUSTER_0_13, CLUSTER_FLOOR, hasRule } from "../../../base/cluster-version.ts";
 import type { Failure } from "../../../base/errors.ts";
 import { fence, field, flag, owner } from "../../arguments/fields.ts";
 import type { Choice, Lifetime, StepAnswer, TxnStep } from "../../arguments/operation-parts.ts";
@@ -49,14 +43,8 @@ export const txn = operation({
     ),
   needsSpace: (operation) =>
     stepsOf(operation).some(({ kind }) => kind === "put" || kind === "update" || kind === "modify"),
-  versionNeeded(operation) {
-    if (comparesOf(operation).some(({ target }) => target === "integer")) return CLUSTER_0_13;
-    if (comparesOf(operation).some((compare) => "wideLeaseId" in compare)) return CLUSTER_0_4;
-    const isExtended =
-      operation.compares.some((compare) => "range" in compare || compare.target === "lease") ||
-      stepsOf(operation).some(({ kind }) => kind === "update" || kind === "range" || kind === "txn");
-    return isExtended ? CLUSTER_0_3 : CLUSTER_0_2;
-  },
+  versionNeeded: (operation) =>
+    comparesOf(operation).some(({ target }) => target === "integer") ? CLUSTER_0_13 : CLUSTER_FLOOR,
   isAudited: (operation) => stepsOf(operation).some(({ kind }) => kind === "delete-range"),
   acts: (operation, result) => actsOf(operation, result, result.revision),
   valueCost: valueCostOfChoice,

@@ -1,4 +1,3 @@
-import { hasRule, laterVersion } from "../../../../core/base/cluster-version.ts";
 import { type Failure, failure } from "../../../../core/base/errors.ts";
 import { badRequest } from "../../../../core/kv/arguments/invalid-reasons.ts";
 import { clockText } from "../../../../core/kv/audit/clock-uncertainty.ts";
@@ -96,15 +95,6 @@ function unknownReason(atMs: number, evidence: string): Failure {
   return badRequest(
     `the state at ${shown(atMs)} cannot be determined because a clock is or was wrong: ${evidence}; ` +
       "specify a revision instead of a time; see kvadm audit and kvadm doctor for details on the clocks",
-  );
-}
-
-/** Why this group's changes have no timestamps yet. */
-export function untimedReason({ state, disks }: Pick<GroupContext, "state" | "disks">): Failure | undefined {
-  if (hasRule(laterVersion(state.machine.clusterVersion, disks.commonVersion), "timed-changes"))
-    return undefined;
-  return badRequest(
-    "changes have no timestamps until all members run kvd 0.3.0 or later; specify a revision, or finish the upgrade (see kvadm status)",
   );
 }
 

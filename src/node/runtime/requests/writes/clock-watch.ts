@@ -1,4 +1,3 @@
-import { hasRule } from "../../../../core/base/cluster-version.ts";
 import { ROOT_GROUP } from "../../../../core/base/ids.ts";
 import { encodeShape } from "../../../../core/base/shape.ts";
 import {
@@ -52,8 +51,8 @@ export class ClockWatch {
 
   #look(isBatchDue: boolean): ClockEvent | undefined {
     const { clock, state, auditNotes, group } = this.#context;
-    const { wallMs: changesMs, clusterVersion, hasBegun } = state.machine;
-    if (!hasRule(clusterVersion, "timed-changes") || !hasBegun) return undefined;
+    const { wallMs: changesMs, hasBegun } = state.machine;
+    if (changesMs === 0 || !hasBegun) return undefined;
     const [wallMs, nowMs] = [Math.max(0, Math.floor(clock.wallMs())), clock.nowMs()];
     const seen = this.#seen ?? { wallMs, nowMs };
     this.#seen = { wallMs, nowMs };

@@ -1,4 +1,3 @@
-import { hasRule } from "../../../../core/base/cluster-version.ts";
 import type { Operation } from "../../../../core/kv/command.ts";
 import type { GroupContext } from "../../group-context.ts";
 import { hasEtcdApi } from "./retention.ts";
@@ -35,12 +34,8 @@ export class EtcdUpkeep {
     const leaseId = this.#endangered.pop();
     if (leaseId !== undefined) return { kind: "lease-keep-alive", leaseId };
     // etcd clients watch from a response's revision, so add an empty revision if all history is compacted.
-    const { revision, compacted, clusterVersion } = state.machine;
-    const isDue =
-      compacted > 0 &&
-      compacted === revision &&
-      hasRule(clusterVersion, "advance-past-compacted") &&
-      proposals.isEmpty;
+    const { revision, compacted } = state.machine;
+    const isDue = compacted > 0 && compacted === revision && proposals.isEmpty;
     return isDue && hasEtcdApi(this.#context)
       ? { kind: "advance-revision", to: 0, pastCompacted: true }
       : undefined;

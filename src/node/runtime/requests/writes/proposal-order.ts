@@ -15,17 +15,15 @@ import { isUnrestricted } from "../../../../core/kv/access/principal.ts";
 import { AUDIT_NOTES } from "../../../../core/kv/audit/entry.ts";
 import { installationAct } from "../../../../core/kv/audit/withdrawals.ts";
 import { changedKeysMax, type Operation } from "../../../../core/kv/command.ts";
-import { LEASE_SENDER } from "../../../../core/kv/history/authors.ts";
 import type { NodeKeys } from "../../access/node-keys.ts";
 import type { Stamp } from "../../cluster-clock.ts";
 import type { GroupContext } from "../../group-context.ts";
 import { Deletes, expiryBrake } from "../../space/deletes.ts";
-import { futureReason, untimedReason } from "../reads/time-reads.ts";
+import { futureReason } from "../reads/time-reads.ts";
 import { ClockWatch } from "./clock-watch.ts";
 import { Compactor } from "./compactor.ts";
 import { isExecuted, OwnRequests } from "./encoded-command.ts";
 import { EtcdUpkeep } from "./etcd-upkeep.ts";
-import { LeaseEnds, type Revocations } from "./lease-ends.ts";
 import { withOwnLeases } from "./own-leases.ts";
 import type { Admitted, Proposals } from "./proposals.ts";
 import { usableVersion } from "./upgrade.ts";
@@ -33,12 +31,14 @@ import { usableVersion } from "./upgrade.ts";
 /** The minimum interval between empty batches. */
 const EMPTY_BATCH_MS = 100;
 
-/** The contents of one batch. */
-export interface Proposal {
-  readonly admitted: readonly Admitted[];
-  /** The batch's stamp, if it has to be earlier than the current cluster time. */
-  readonly earlierMs?: number;
-}
+/** The commands of one batch. */
+type Proposal = readonly Admitted[];
+
+/**
+ * A `filler` has no client commands: it advances cluster time, expires keys, or takes a step of a range delete. The commands of a
+ * `crowded` batch reserve most of the keys that a slot may change, and expiry gets only the rest.
+ */
+type BatchKind = "filler" | "crowded" | "ordinary";
 
 const OVERSIZED = failure(
   "too_large",
@@ -53,28 +53,21 @@ const NO_CHANGE: Operation = { kind: "compact", revision: 0 };
  * Decides what a leader proposes next. The first of these that is due takes the slot:
  *
  * 1. the bootstrap of a new cluster;
- * 2. revocations of the leases that the next stamp would expire together;
- * 3. an audit entry about a wrong wall clock;
- * 4. an empty batch, for the next step of a large range delete, or for expiries that the commands leave no room for;
- * 5. the queued commands: client writes, compactions and maintenance for etcd clients;
- * 6. an empty batch, to advance cluster time.
+ * 2. an audit entry about a wrong wall clock;
+ * 3. a filler, for the next step of a large range delete, or for expiries that the commands leave no room for;
+ * 4. the queued commands: client writes, compactions and maintenance for etcd clients;
+ * 5. a filler, to advance cluster time.
  */
 export class ProposalOrder {
   readonly compactor: Compactor;
   readonly deletes: Deletes;
   readonly #context: GroupContext;
   readonly #proposals: Proposals;
-  readonly #leaseEnds: LeaseEnds;
   readonly #clockWatch: ClockWatch;
   readonly #etcd: EtcdUpkeep;
   readonly #ownRequests: OwnRequests;
   readonly #emptyBatches = new EmptyBatchPacer();
-  /** Set from `#empty` until its batch is proposed. */
-  #isProposingEmpty = false;
-  /** Whether the last batch came from `#empty`. */
-  #wasEmpty = false;
-  /** Whether the commands of the last batch reserved most of the keys that a slot may change. Expiry gets only the rest. */
-  #wasCrowded = false;
+  #lastBatch: BatchKind = "ordinary";
   /** These form the very first batch, so a later leader finds all of them applied, or none. */
   #bootstrap: Operation[] = [];
   /** The latest wall-clock time that a read waits for. */
@@ -85,7 +78,6 @@ export class ProposalOrder {
     this.#proposals = context.proposals;
     this.compactor = new Compactor(context);
     this.deletes = new Deletes(context);
-    this.#leaseEnds = new LeaseEnds(context);
     this.#clockWatch = new ClockWatch(context);
     this.#etcd = new EtcdUpkeep(context);
     this.#ownRequests = new OwnRequests(context.random);
@@ -98,31 +90,24 @@ export class ProposalOrder {
     this.deletes.begin(stampMs);
     const [proposal, limit] = [this.#due(stampMs), this.deletes.expiryLimit];
     if (proposal === undefined || limit === undefined) return proposal;
-    return { admitted: [...proposal.admitted, this.#ownCommand(expiryBrake(limit))] };
+    return [...proposal, this.#ownCommand(expiryBrake(limit))];
   }
 
   #due(stampMs: number): Proposal | undefined {
     if (this.#bootstrap.length > 0) return this.#internal(this.#bootstrap.splice(0));
     const isClearing = this.#isClearingDue();
     const hasCommands = this.#proposals.queued > 0;
-    const isDue = isClearing || hasCommands || this.#isEmptyBatchDue(stampMs);
-    const ending =
-      isDue && this.deletes.expiryLimit === undefined ? this.#leaseEnds.before(stampMs) : undefined;
-    if (ending !== undefined) return ending === "wait" ? undefined : this.#revocations(ending);
+    const isDue = isClearing || hasCommands || this.#isFillerDue(stampMs);
     const note = this.#clockWatch.next(isDue);
     if (note !== undefined) return this.#internal([note]);
-    if (isClearing || this.#isExpiryCrowdedOut(stampMs)) return this.#empty();
+    if (isClearing || this.#isExpiryCrowdedOut(stampMs)) return this.#filler();
     if (hasCommands) return this.#queued();
-    return isDue ? this.#empty() : undefined;
+    return isDue ? this.#filler() : undefined;
   }
 
   onProposed(slot: Slot): void {
-    const isEmpty = this.#isProposingEmpty;
-    this.#isProposingEmpty = false;
     this.deletes.onProposed(slot);
-    this.#wasEmpty = isEmpty;
-    if (isEmpty) this.#wasCrowded = false;
-    if (isEmpty) this.#emptyBatches.proposed(slot, this.#context.clock.nowMs());
+    if (this.#lastBatch === "filler") this.#emptyBatches.proposed(slot, this.#context.clock.nowMs());
   }
 
   /** Call when a new leader has applied its log. With `firstAdmin`, it bootstraps the cluster. */
@@ -155,17 +140,17 @@ export class ProposalOrder {
 
   /** See `Writes.passTime`. */
   passTime(atMs: number): Failure | undefined {
-    const refusal = this.#unreachableReason(atMs);
+    const refusal = futureReason(atMs, this.#context.clock.wallMs());
     if (refusal === undefined) this.#awaitedMs = Math.max(atMs, this.#awaitedMs ?? 0);
     return refusal;
   }
 
-  /** Every batch without commands takes a step of a range delete. While that must wait, a command stands in. */
-  #empty(): Proposal {
-    this.#isProposingEmpty = true;
-    if (this.deletes.isAwaiting || this.deletes.isStepPostponed) return this.#internal([NO_CHANGE]);
+  /** Every batch without commands takes a step of a range delete. While that must wait, the filler has a command that does nothing. */
+  #filler(): Proposal {
+    this.#lastBatch = "filler";
+    if (this.deletes.isAwaiting || this.deletes.isStepPostponed) return [this.#ownCommand(NO_CHANGE)];
     this.deletes.addStep();
-    return { admitted: [] };
+    return [];
   }
 
   #queued(): Proposal | undefined {
@@ -178,7 +163,7 @@ export class ProposalOrder {
     const { batch: taken, oversized } = this.#proposals.takeBatch(sizeOf, mustWait);
     if (oversized !== undefined) {
       // Its first attempt may have made the values larger. A retry only fetches the result.
-      if (isExecuted(oversized, machine)) return { admitted: [withOwnLeases(oversized, machine)] };
+      if (isExecuted(oversized, machine)) return this.#batch([withOwnLeases(oversized, machine)]);
       this.#refuse(oversized, OVERSIZED);
       return this.#queued();
     }
@@ -188,10 +173,14 @@ export class ProposalOrder {
       if ("code" in fitted) this.#refuse(one, fitted);
       else batch.push(withOwnLeases(fitted, machine));
     }
-    const keys = batch.reduce((sum, { command }) => sum + changedKeysMax(command.operation), 0);
-    this.#wasCrowded = keys > SLOT_KEYS_MAX / 2;
     // A refusal may have taken a long scan, so the rest of the queue waits for the next iteration.
-    return batch.length > 0 ? { admitted: batch } : undefined;
+    return batch.length > 0 ? this.#batch(batch) : undefined;
+  }
+
+  #batch(commands: Proposal): Proposal {
+    const keys = commands.reduce((sum, { command }) => sum + changedKeysMax(command.operation), 0);
+    this.#lastBatch = keys > SLOT_KEYS_MAX / 2 ? "crowded" : "ordinary";
+    return commands;
   }
 
   #refuse({ origin }: Admitted, refusal: Failure): void {
@@ -199,15 +188,7 @@ export class ProposalOrder {
   }
 
   #internal(operations: readonly Operation[]): Proposal {
-    return { admitted: operations.map((operation) => this.#ownCommand(operation)) };
-  }
-
-  #revocations({ leaseIds, stampMs }: Revocations): Proposal {
-    const admitted = leaseIds.map((leaseId) => ({
-      ...this.#ownCommand({ kind: "lease-revoke", leaseId }),
-      principal: LEASE_SENDER,
-    }));
-    return { admitted, earlierMs: stampMs };
+    return this.#batch(operations.map((operation) => this.#ownCommand(operation)));
   }
 
   /** An internal command, which needs no reply. */
@@ -215,13 +196,13 @@ export class ProposalOrder {
     return { origin: undefined, ...this.#ownRequests.make(operation, this.#context.time.timeMs) };
   }
 
-  /** An empty batch takes the next step of a large range delete. One is in progress at a time, and waiting writes come in between. */
+  /** A filler takes the next step of a large range delete. One is in progress at a time, and waiting writes come in between. */
   #isClearingDue(): boolean {
     const { state } = this.#context;
     if (state.machine.clearings.length === 0 || !this.#emptyBatches.isApplied(state.applied)) return false;
     if (this.deletes.isAwaiting) return false;
     // A single node has applied a step by the time it may propose again.
-    if (this.#wasEmpty && this.#proposals.queued > 0) return false;
+    if (this.#lastBatch === "filler" && this.#proposals.queued > 0) return false;
     // The other half of the memory stays free for those writes.
     return state.space.unflushedBytes < OVERLAY_BYTES_MAX / 2 && !this.deletes.isStepPostponed;
   }
@@ -229,7 +210,7 @@ export class ProposalOrder {
   #isExpiryCrowdedOut(stampMs: number): boolean {
     const { clock, state } = this.#context;
     if (
-      !this.#wasCrowded ||
+      this.#lastBatch !== "crowded" ||
       this.deletes.expiryLimit === 0 ||
       stampMs < (state.machine.expiries.first?.atMs ?? Number.POSITIVE_INFINITY)
     )
@@ -237,8 +218,8 @@ export class ProposalOrder {
     return this.#emptyBatches.isTime(clock.nowMs(), state.applied);
   }
 
-  /** Whether an empty batch is needed to advance cluster time for an expiry, to finish an upgrade, or to serve a read. */
-  #isEmptyBatchDue(stampMs: number): boolean {
+  /** Whether a filler is needed to advance cluster time for an expiry, to finish an upgrade, or to serve a read. */
+  #isFillerDue(stampMs: number): boolean {
     const { clock, state, consensus } = this.#context;
     if (!this.#emptyBatches.isTime(clock.nowMs(), state.applied)) return false;
     // Record an upgrade now, so that older nodes are refused.
@@ -259,13 +240,12 @@ export class ProposalOrder {
     const atMs = this.#awaitedMs;
     if (atMs === undefined) return false;
     // A clock that was set back may take a long time to catch up.
-    if (this.#context.state.machine.hasPassed(atMs) || this.#unreachableReason(atMs) !== undefined)
+    if (
+      this.#context.state.machine.hasPassed(atMs) ||
+      futureReason(atMs, this.#context.clock.wallMs()) !== undefined
+    )
       this.#awaitedMs = undefined;
     return this.#awaitedMs !== undefined;
-  }
-
-  #unreachableReason(atMs: number): Failure | undefined {
-    return untimedReason(this.#context) ?? futureReason(atMs, this.#context.clock.wallMs());
   }
 }
 

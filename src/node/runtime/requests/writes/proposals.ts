@@ -78,11 +78,6 @@ export class Proposals {
     return this.queued === 0 && this.#bySlot.size === 0;
   }
 
-  /** Whether any queued operation matches the predicate. */
-  hasQueued(test: (operation: Operation) => boolean): boolean {
-    return this.#queue.slice(this.#head).some(({ command }) => test(command.operation));
-  }
-
   /** The queued and proposed operations. */
   get pending(): readonly Operation[] {
     const operations = this.#queue.slice(this.#head).map(({ command }) => command.operation);

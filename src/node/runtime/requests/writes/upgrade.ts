@@ -3,8 +3,7 @@
 // admitted once every member is connected and has announced the release.
 
 import {
-  CLUSTER_0_3,
-  CLUSTER_AUTOMATIC_MAX,
+  CLUSTER_FLOOR,
   CLUSTER_LATEST,
   type ClusterVersion,
   laterVersion,
@@ -12,7 +11,7 @@ import {
 } from "../../../../core/base/cluster-version.ts";
 import type { Failure } from "../../../../core/base/errors.ts";
 import { ROOT_GROUP, slot } from "../../../../core/base/ids.ts";
-import { IN_FLIGHT_SLOTS_MAX, VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../../../../core/base/limits.ts";
+import { IN_FLIGHT_SLOTS_MAX } from "../../../../core/base/limits.ts";
 import { badRequest } from "../../../../core/kv/arguments/invalid-reasons.ts";
 import { type Batch, type Command, type Operation, versionNeeded } from "../../../../core/kv/command.ts";
 import { decodeBatch } from "../../../../core/wire/commands/command-codec.ts";
@@ -36,11 +35,10 @@ export function raisedVersion(
 export function usableVersion(context: GroupContext): ClusterVersion {
   const { group, state, disks } = context;
   const { clusterVersion, hasBegun } = state.machine;
-  if (group !== ROOT_GROUP) return laterVersion(clusterVersion, disks.clusterVersion);
-  const { commonVersion } = disks;
   // A cluster that has not started yet is new, even if restored, and has no release to downgrade to.
-  if (!hasBegun || commonVersion <= CLUSTER_AUTOMATIC_MAX) return commonVersion;
-  return laterVersion(clusterVersion, CLUSTER_AUTOMATIC_MAX);
+  return group === ROOT_GROUP && !hasBegun
+    ? disks.commonVersion
+    : laterVersion(clusterVersion, disks.clusterVersion);
 }
 
 /** A disconnected member may have been downgraded since its last hello, and could then never rejoin. */
@@ -58,7 +56,7 @@ export function unfinishableReason(context: GroupContext): Failure | undefined {
 /** A later leader may still choose a finish that was proposed without a quorum, and a downgraded node would stop at it. */
 export function hasUnappliedFinish({ state, consensus, storage }: GroupContext): boolean {
   if (state.machine.clusterVersion === CLUSTER_LATEST) return false;
-  const unfinished = Math.max(state.machine.clusterVersion, CLUSTER_AUTOMATIC_MAX);
+  const unfinished = Math.max(state.machine.clusterVersion, CLUSTER_FLOOR);
   const { end } = consensus.view;
   const log = storage.logReader(ROOT_GROUP);
   for (let at = Math.max(state.applied, end - IN_FLIGHT_SLOTS_MAX); at < end; at++) {
@@ -74,17 +72,8 @@ export function notUpgraded(needed: ClusterVersion, { kind }: Operation): Failur
   const release = `kvd ${releaseOf(needed)}`;
   if (kind === "finish-upgrade")
     return badRequest(`a member does not run ${release} yet; see kvadm upgrade status`);
-  if (needed > CLUSTER_AUTOMATIC_MAX)
-    return badRequest(
-      `this request requires ${release}, but the cluster can still be downgraded to an earlier release; ` +
-        "upgrade all members, and then run kvadm upgrade finish",
-    );
-  const what =
-    needed === CLUSTER_0_3
-      ? `a value above ${VALUE_BYTES_MAX_BEFORE_UPGRADE} bytes or another feature`
-      : "something";
   return badRequest(
-    `this request has ${what} that is new in ${release}, ` +
-      "and a member runs an earlier version or has not connected yet; see kvadm upgrade status",
+    `this request requires ${release}, but the cluster can still be downgraded to an earlier release; ` +
+      "upgrade all members, and then run kvadm upgrade finish",
   );
 }

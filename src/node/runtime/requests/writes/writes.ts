@@ -26,7 +26,7 @@ import type { GroupContext } from "../../group-context.ts";
 import type { Origin } from "../../replies.ts";
 import type { EncodedCommand } from "./encoded-command.ts";
 import { VoteSharing } from "./forwarded-writes.ts";
-import { type Proposal, ProposalOrder } from "./proposal-order.ts";
+import { ProposalOrder } from "./proposal-order.ts";
 import { type Admitted, type Proposals, type ProposedBatch, totalExtraBytes } from "./proposals.ts";
 import { RewrittenValues } from "./rewritten-values.ts";
 import { notUpgraded, raisedVersion, unfinishableReason, usableVersion } from "./upgrade.ts";
@@ -235,7 +235,7 @@ export class Writes {
     this.order.onLeading(firstAdmin);
   }
 
-  #batchOf({ admitted, earlierMs }: Proposal, stamp: Stamp): ProposedBatch {
+  #batchOf(admitted: readonly Admitted[], stamp: Stamp): ProposedBatch {
     const origins: (Origin | undefined)[] = [];
     const commands: Command[] = [];
     const encoded: Uint8Array[] = [];
@@ -246,7 +246,7 @@ export class Writes {
     }
     const { stampMs, wallMs, stampBallot } = stamp;
     const batch = {
-      stampMs: earlierMs ?? stampMs,
+      stampMs,
       wallMs,
       stampBallot,
       commands,
@@ -259,7 +259,6 @@ export class Writes {
     return this.voteSharing.allows(proposed) ? { ...proposed, sharesVote: true } : proposed;
   }
 
-  /** Every batch has its bindings, because an earlier slot that is not applied yet may make them count. */
   #bindingsOf(admitted: readonly Admitted[]): Pick<Batch, "bindings"> {
     if (admitted.length === 0) return {};
     const { crypto } = this.#context;

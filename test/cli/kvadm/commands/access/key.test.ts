@@ -7,7 +7,7 @@ import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../../src/cli/shared/program/program.ts";
 import { EMPTY_BYTES } from "../../../../../src/core/base/bytes.ts";
 import { prefixGrant } from "../../../../../src/core/kv/access/grants.ts";
-import { parseToken } from "../../../../../src/system/io/principal-token.ts";
+import { newToken, parseToken, verifierOf } from "../../../../../src/system/io/principal-token.ts";
 import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
 import { FakeTerminal } from "../../../../framework/processes/fake-terminal.ts";
 import { tempDirectory } from "../../../../framework/scope.ts";
@@ -130,13 +130,16 @@ t.test("a password that is unusable, or that others can read, makes no key", asy
   t.notMatch((await kvadm("key", "ls")).stdout, /^ada /m);
 });
 
-t.test("--if-missing does not take a key of another format for the wanted one", async (t) => {
-  await kvadm("key", "create", "--id", "old", "--format", "1");
+t.test("a key of format 1 is not the wanted one, and a rotation replaces it", async (t) => {
+  const verifier = verifierOf(newToken("old", 1));
+  await (await cluster.client()).createPrincipal("old", { role: "read-write", verifier });
   t.match(await kvadm("key", "create", "--id", "old", "--format", "2", "--if-missing"), {
     status: 8,
-    stderr: /has format 1: kvadm key rotate old --format 2/,
+    stderr: /has format 1: kvadm key rotate old/,
   });
   t.match((await kvadm("key", "ls")).stdout, /^old .* 1$/m);
+  await kvadm("key", "rotate", "old");
+  t.match((await kvadm("key", "ls")).stdout, /^old .* 2$/m);
 });
 
 t.test("a cluster gets no admin whose key has nowhere to go", async (t) => {

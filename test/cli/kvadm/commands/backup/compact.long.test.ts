@@ -39,7 +39,7 @@ t.test("every node truncates its log to the requested length, and reports the fr
   t.ok(nodes.some((node: { slots: number }) => node.slots > 0));
   t.match(await kvadm("compact"), {
     status: 0,
-    stdout: /^NODE +ENTRIES_FREED +BYTES +KEPT +LOG +DISK +FREED\nn1 +(\d+)(?: +\S+){4} +\1\n/,
+    stdout: /^NODE +ENTRIES_FREED +BYTES +KEPT +LOG +DISK\nn1 +\d+(?: +\S+){4}\n/,
   });
   t.match(await client.put("key", "after"), { version: PUTS + 1 });
 });
@@ -128,12 +128,9 @@ t.test("history is compacted up to a revision without truncating the log", async
   const done = await kvadm("compact", "--history", "40");
   t.match(done, {
     status: 0,
-    stdout: "changes up to revision 40 are discarded, 40 revisions more than before\n",
+    stdout: "changes up to revision 40 are discarded\n",
   });
-  t.match(
-    (await kvadm("compact", "--history", "40")).stdout,
-    /^changes up to revision 40 are discarded, 0 revisions more than before\nthere is no history/,
-  );
+  t.match((await kvadm("compact", "--history", "40")).stdout, /^there is no history/);
   const kept: number[] = [];
   for await (const { revision } of client.history("key")) kept.push(revision);
   t.equal(kept.at(-1), 41);

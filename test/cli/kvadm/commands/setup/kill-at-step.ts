@@ -1,4 +1,4 @@
-// `KILLED_STEPS=FILE node --import kill-at-step.js kvadm move ... --dir=DIR` kills the command after the first step that FILE
+// `KILLED_STEPS=FILE node --import kill-at-step.js kvadm migrate ... --dir=DIR` kills the command after the first step that FILE
 // does not list, and adds that step. A step is a rename, a deletion or a signal, at one stage of the journal.
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";

@@ -153,7 +153,7 @@ t.test("three members with passwords migrate to kvd and back", { skip, timeout: 
   const fence = join(etcd.dataDir(1), "proxy");
   const findings = () => machineFindings(Date.now(), new Machine(directoryServices(home(1))));
   rmSync(fence);
-  t.match(await findings(), [{ remedy: /repeat kvadm move run/ }]);
+  t.match(await findings(), [{ remedy: /repeat kvadm migrate run/ }]);
   t.match(await on(1, "run"), { status: 0, stdout: /are verified/ }, "the command can be repeated");
   t.strictSame(await findings(), []);
   const [program = "", ...flags] = etcd.commands[1] ?? [];

@@ -3,7 +3,7 @@ import { upgradeCommand } from "../../../../../src/cli/kvadm/commands/setup/upgr
 import { Arguments, commandOf } from "../../../../../src/cli/shared/program/command.ts";
 import { SharedClients } from "../../../../../src/cli/shared/session/shared-clients.ts";
 import type { Client } from "../../../../../src/client/client.ts";
-import { CLUSTER_AUTOMATIC_MAX } from "../../../../../src/core/base/cluster-version.ts";
+import { CLUSTER_FLOOR } from "../../../../../src/core/base/cluster-version.ts";
 import { failure, KvdError } from "../../../../../src/core/base/errors.ts";
 import { VERSION } from "../../../../../src/core/base/version.ts";
 import { polled } from "../../../../framework/fixtures/polled.ts";
@@ -19,8 +19,7 @@ async function finish(typed: string, later: string) {
     ping: async () => ({}),
     async status() {
       const version = terminal.stderr.includes("[y/N]") ? later : VERSION;
-      return polled([{ status: { version, clusterVersion: CLUSTER_AUTOMATIC_MAX, voters: ["n1"] } }])[0]
-        ?.status;
+      return polled([{ status: { version, clusterVersion: CLUSTER_FLOOR, voters: ["n1"] } }])[0]?.status;
     },
     operator: {
       finishUpgrade: () => Promise.reject(new KvdError(failure("timeout", "unknown", "no answer"))),

@@ -1,7 +1,6 @@
 import t from "tap";
-import { txnOperation } from "../../../../../src/client/arguments/txn.ts";
 import { present } from "../../../../../src/core/base/assert.ts";
-import { CLUSTER_0_2, CLUSTER_LATEST } from "../../../../../src/core/base/cluster-version.ts";
+import { CLUSTER_LATEST } from "../../../../../src/core/base/cluster-version.ts";
 import { failure } from "../../../../../src/core/base/errors.ts";
 import { slot } from "../../../../../src/core/base/ids.ts";
 import {
@@ -98,35 +97,6 @@ t.test("a command that no Accept could carry is refused, and the largest valid o
     admissionRefusal(full, { ...IDLE, commandBytes: encodeCommand(full.identity, full.operation).length }),
     undefined,
   );
-});
-
-t.test("commands that 0.2.0 does not understand are refused until all members are upgraded", async (t) => {
-  const [old, large] = [new Uint8Array(2 ** 20), new Uint8Array(2 ** 20 + 1)];
-  const range = { prefix: "p" };
-  const fresh: readonly Operation[] = [
-    { kind: "advance-revision", to: 1 },
-    { kind: "raise-floor", revision: 1 },
-    { ...PUT, value: large },
-    { ...DELETE, condition: { kind: "value", value: large } },
-    { kind: "put-all", entries: [{ key: PUT.key, value: large }] },
-    txnOperation({ if: [{ key: "a", value: large }] }),
-    txnOperation({ if: [{ range, version: 0 }] }),
-    txnOperation({ if: [{ key: "a", leaseId: 0 }] }),
-    txnOperation({ do: [{ range }] }),
-    txnOperation({ else: [{ put: "a", keepValue: true }] }),
-    txnOperation({ do: [{ txn: { do: [{ get: "a" }] } }] }),
-  ];
-  const before: Load = { ...IDLE, clusterVersion: CLUSTER_0_2 };
-  for (const operation of fresh) {
-    const refusal = admissionRefusal(command(operation), before);
-    t.match(refusal, { code: "bad_request", outcome: "not_applied", message: /kvadm upgrade status/ });
-    t.equal(admissionRefusal(command(operation), IDLE), undefined);
-  }
-  const known = txnOperation({
-    if: [{ key: "a", value: old }],
-    do: [{ put: "a", value: old, keepTtl: true }],
-  });
-  t.equal(admissionRefusal(command(known), before), undefined);
 });
 
 t.test("a write survives a period in which a new leader reports a clock that is far ahead", async (t) => {
