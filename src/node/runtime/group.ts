@@ -193,7 +193,8 @@ export class Group {
     if (message.kind === "hand-over" && this.id === ROOT_GROUP) this.context.survey.beginRound();
     if (message.kind === "heartbeat-ack") {
       this.#ackedMs.set(from, this.consensus.clock.nowMs());
-      this.context.memberSpace.onReport(from, space);
+      const slots = { learned: message.progress.learned, applied: this.state.applied };
+      this.context.memberSpace.onReport(from, slots, space);
       // A member that stores nothing also drops no results, and its level would stay forever.
       if (resultsLevel && !isWorse(message.progress.fitness ?? "fit", "critical"))
         this.context.resultLevels.hear(from, resultsLevel, this.context.clock.nowMs());

@@ -93,8 +93,9 @@ export class Groups {
         deletingBytes: writes.order.deletes.unflushedBytes,
         flushed: state.durable,
         proposedBytes: pendingBytes,
+        admittedBytes: writes.pendingBytes,
         snapshotBytes: snapshots.unwrittenBytes,
-        isQuorumFull: consensus.quorumSpace === "critical",
+        isQuorumFull: consensus.quorumSpace === "critical" || writes.room.isShort,
         reclaimer,
       })),
     );

@@ -153,7 +153,7 @@ export class DeleteRoom {
   }
 }
 
-function storesEntries({ freeBytes, reserveBytes }: SpaceReport): boolean {
+export function storesEntries({ freeBytes, reserveBytes }: SpaceReport): boolean {
   return freeBytes >= EXHAUSTED_PART * reserveBytes;
 }
 

@@ -23,7 +23,7 @@ import {
 export const SHORT_PART = 0.7;
 export const TIGHT_PART = 0.85;
 /** Below this fraction of the reserve, the rest is for deletes. */
-const CRITICAL_PART = 1 / 2;
+export const CRITICAL_PART = 1 / 2;
 /** Below this fraction of the reserve no entry is stored: the rest is for promises, truncation and flushes. */
 export const EXHAUSTED_PART = 1 / 4;
 /** Hysteresis: a node resumes storing entries at this multiple of that threshold. */
@@ -153,7 +153,11 @@ function actionsOf(
   const isLogTooLong = logStrainsQuota(facts) || logStrainsDisk(room);
   return {
     "bound-log": isShort || isLogTooLong || logBytes > SNAPSHOT_COST * stateBytes,
-    "truncate-log": logStrainsQuota(facts) || onlyLogLacksSpace(facts, group),
+    "truncate-log":
+      logStrainsQuota(facts) ||
+      onlyLogLacksSpace(facts, group) ||
+      // Defragmenting then frees enough to store entries again.
+      (fitness === "exhausted" && logBytes > room.log.reserveBytes),
     snapshot: isLogTooLong,
     "truncate-without-snapshot": onlyLogLacksSpace(facts, group),
     "shrink-snapshot": isAtLimit,

@@ -28,6 +28,8 @@ export interface GroupSpace {
   readonly rewrittenBytes: number;
   /** Admitted or accepted, but not yet applied. */
   readonly proposedBytes: number;
+  /** The part of `proposedBytes` that this node admitted as the leader. */
+  readonly admittedBytes?: number;
   /** Applied, but not yet flushed. */
   readonly unflushedBytes: number;
   /** What the flush of the applied deletes may take. */

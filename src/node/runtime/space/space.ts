@@ -42,7 +42,7 @@ const COMMIT_BYTES = 64 * 1024;
 const TINY_ENTRY_BYTES = 512;
 
 /** Deleting keys alone frees nothing, and there may be none to delete: old values stay in the history. */
-const RECLAIM_ADVICE =
+export const RECLAIM_ADVICE =
   "discard deleted and overwritten values with kvadm compact --history now (delete any unneeded keys first)";
 const DISK_FULL = failure(
   "no_space",
@@ -53,6 +53,11 @@ const QUORUM_FULL = failure(
   "no_space",
   "not_applied",
   `too few members have disk space left; free space on those listed by kvadm status, or ${RECLAIM_ADVICE}`,
+);
+const QUORUM_EXHAUSTED = failure(
+  "no_space",
+  "not_applied",
+  "too few members have disk space left, even for deletes; add space on those listed by kvadm status",
 );
 const QUOTA_USED_UP = failure(
   "no_space",
@@ -85,6 +90,9 @@ export class Space {
   #deletingBytes = 0;
   /** The space reserved for writes since the last check. */
   #promisedBytes = 0;
+  readonly #admitted = { totalBytes: 0, appliedBytes: 0 };
+  /** Whether a write waits for the next check. */
+  #isAwaited = false;
   /** The space required by the last entries that did not fit. */
   #lackedBytes = 0;
   readonly #alarmUntilMs = { disk: Number.NEGATIVE_INFINITY, quota: Number.NEGATIVE_INFINITY };
@@ -138,6 +146,21 @@ export class Space {
     return this.#last?.room.data.reserveBytes ?? 0;
   }
 
+  /** The space for all commands that this node has admitted in any group, and for those that the last check saw applied. */
+  get admitted(): { readonly totalBytes: number; readonly appliedBytes: number } {
+    return this.#admitted;
+  }
+
+  /** The groups at this node, as of the last check. */
+  get groupCount(): number {
+    return this.#measuredGroups.length;
+  }
+
+  /** Brings the next check forward, because a write waits for it. */
+  hurry(): void {
+    this.#isAwaited = true;
+  }
+
   /** The free space this long ago, or at the oldest sample. */
   freeBefore(ageMs: number): PastSpace | undefined {
     return this.#trail.within(ageMs, this.#clock.nowMs());
@@ -149,7 +172,7 @@ export class Space {
     if (last === undefined) return undefined;
     const { room, pressure } = last;
     // Such followers could not store a compaction either, so the leader discards no history for them.
-    if (quorum === "exhausted" && pressure !== "freeing") return QUORUM_FULL;
+    if (quorum === "exhausted" && pressure !== "freeing") return QUORUM_EXHAUSTED;
     const isQuorumFull = quorum !== "enough";
     const isOwnDiskFull = isDiskFull(room, group);
     if (!isOwnDiskFull && !isQuorumFull && room.quotaLeftBytes > 0)
@@ -195,6 +218,7 @@ export class Space {
   /** Call with the size of each command that is admitted. */
   onAdmitted(bytes: number): void {
     this.#promisedBytes += storedBytesOf(bytes);
+    this.#admitted.totalBytes += storedBytesOf(bytes);
   }
 
   /**
@@ -235,7 +259,11 @@ export class Space {
   canSpare(bytes: number, place: "data" | "log" = "data"): boolean {
     const disk = this.#disk();
     const { freeBytes } = (place === "log" && disk.logDisk) || disk;
-    const leftBytes = freeBytes - pendingBytesOf(this.#groups());
+    // Entries behind a dropped one are not applied until there is space, so they must not block the copy that frees it.
+    const groups = this.#groups().map((one) =>
+      this.fitness === "exhausted" ? { ...one, proposedBytes: 0 } : one,
+    );
+    const leftBytes = freeBytes - pendingBytesOf(groups);
     const reserveBytes = this.#last?.room[place].reserveBytes ?? 0;
     return bytes <= Math.max(leftBytes - reserveBytes * EXHAUSTED_PART, leftBytes * EXHAUSTED_PART);
   }
@@ -245,7 +273,7 @@ export class Space {
     if (this.#last === undefined) return true;
     const { pressure, room, atMs } = this.#last;
     const marginBytes = pressure === "freeing" || pressure === "full" ? 0 : room.marginBytes;
-    const periodMs = Math.min(LOOK_MS, LOOK_MS_MIN + marginBytes / BYTES_PER_MS_MAX);
+    const periodMs = Math.min(LOOK_MS, LOOK_MS_MIN + (this.#isAwaited ? 0 : marginBytes) / BYTES_PER_MS_MAX);
     return this.#clock.nowMs() - atMs >= periodMs || this.#promisedBytes > marginBytes / 2;
   }
 
@@ -258,6 +286,9 @@ export class Space {
     this.#measuredGroups = measured.groups;
     this.#deletingBytes = measured.groups.reduce((sum, { deletingBytes = 0 }) => sum + deletingBytes, 0);
     this.#promisedBytes = 0;
+    this.#isAwaited = false;
+    const pendingBytes = measured.groups.reduce((sum, { admittedBytes = 0 }) => sum + admittedBytes, 0);
+    this.#admitted.appliedBytes = this.#admitted.totalBytes - storedBytesOf(pendingBytes);
     if (last.fitness !== "exhausted") this.#lackedBytes = 0;
     this.#trail.note(last.room.tightest.freeBytes, nowMs);
     this.#reportDisk(last);
@@ -316,7 +347,7 @@ export class Space {
 }
 
 /** The disk space that a command may need. It is stored in both the log and the state. */
-function storedBytesOf(bytes: number): number {
+export function storedBytesOf(bytes: number): number {
   return 2 * PAGE_FACTOR * bytes;
 }
 

@@ -7,10 +7,11 @@ for (const seed of [1, 2, 4])
   t.test(`reads go on through elections although every disk is exhausted (seed ${seed})`, async (t) => {
     const { cluster, client, ended, leader } = virtualCluster(3, seed);
     await ended(client.put("a", "b"));
+    const { leaseId } = await ended(client.grantLease({ ttlMs: 3_600_000 }));
     for (const { storage } of cluster.members) storage.fill(10e6);
     await cluster.runFor(3000);
-    // Only the leader stores this delete, so a later election may have to recover it.
-    await t.rejects(ended(client.delete("other", { timeoutMs: 500 })));
+    // Only the leader stores this renewal, so a later election may have to recover it.
+    await t.rejects(ended(client.keepLeaseAlive(leaseId, { timeoutMs: 500 })));
     for (const downMs of [0, 5000, 0, 5000]) {
       const former = leader();
       former.kill();

@@ -216,6 +216,17 @@ t.test(
   },
 );
 
+t.test("an exhausted node gives up a large log, and unapplied entries do not block its copy", async (t) => {
+  const { space, look, home } = watched({ reserveBytes: 6 * MIB });
+  home.proposedBytes = MIB;
+  look({ freeBytes: 3 * MIB, usedBytes: 4 * MIB });
+  t.equal(space.fitness, "exhausted");
+  t.notOk(space.callsFor("truncate-log", ROOT_GROUP), "a small log would free too little");
+  t.ok(space.canSpare(MIB, "log"));
+  look({ usedBytes: 80 * MIB });
+  t.ok(space.callsFor("truncate-log", ROOT_GROUP));
+});
+
 t.test("a full disk's alarm says what the local backup uses, for as long as that reports", async (t) => {
   const { space, now, alarms } = watched({});
   const texts = () => {

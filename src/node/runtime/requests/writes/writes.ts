@@ -24,6 +24,7 @@ import { encodeBatch } from "../../../../core/wire/commands/command-codec.ts";
 import type { Stamp } from "../../cluster-clock.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { Origin } from "../../replies.ts";
+import { WriteRoom } from "../../space/write-room.ts";
 import type { EncodedCommand } from "./encoded-command.ts";
 import { VoteSharing } from "./forwarded-writes.ts";
 import { ProposalOrder } from "./proposal-order.ts";
@@ -44,6 +45,7 @@ export const NOT_READY = failure(
 export class Writes {
   readonly order: ProposalOrder;
   readonly voteSharing: VoteSharing;
+  readonly room: WriteRoom;
   readonly #context: GroupContext;
   readonly #proposals: Proposals;
   readonly #rewritten: RewrittenValues;
@@ -60,6 +62,7 @@ export class Writes {
     this.#proposals = context.proposals;
     this.#rewritten = new RewrittenValues(context);
     this.voteSharing = new VoteSharing(context);
+    this.room = new WriteRoom(context);
     this.order = new ProposalOrder(context);
   }
 
@@ -96,7 +99,7 @@ export class Writes {
     this.#iterationTimeMs ??= time.timeMs;
     const isFinish = command.operation.kind === "finish-upgrade";
     const extraBytes = this.#rewritten.extraBytesOf(command.operation);
-    const noSpace = this.#spaceRefusal(bytes.length, extraBytes);
+    const noSpace = this.#spaceRefusal(command.operation, bytes.length, extraBytes);
     const refusal =
       (isFinish ? unfinishableReason(this.#context) : this.#otherLeaseReason(command.operation)) ??
       admissionRefusal(command, {
@@ -135,6 +138,7 @@ export class Writes {
     if (this.#readyAt !== undefined) this.#becomeReady(this.#readyAt);
     this.#iterationTimeMs = undefined;
     this.#rewritten.forget();
+    this.room.forget();
     this.#stamp = time.canStamp ? time.stamp() : undefined;
     if (time.isLeading) this.order.queueUpkeep();
   }
@@ -159,6 +163,7 @@ export class Writes {
     this.#readyAt = undefined;
     this.#iterationTimeMs = undefined;
     this.#rewritten.forget();
+    this.room.forget();
     this.#hasWork = false;
     if (!this.#context.time.isLeading && this.#proposals.isEmpty) return;
     this.#context.time.stopLeading();
@@ -199,14 +204,18 @@ export class Writes {
   }
 
   /** Clients do not retry `no_space`, so they must not receive it from a leader that has a successor with space. */
-  #spaceRefusal(commandBytes: number, extraBytes: number): Failure | undefined {
+  #spaceRefusal(operation: Operation, commandBytes: number, extraBytes: number): Failure | undefined {
     const { space, consensus, group } = this.#context;
     const { quorumSpace } = consensus;
+    // Without a quorum that stores entries, any command would only wait. A renewal should, since a refusal may end its session.
+    const isHopeless = quorumSpace === "exhausted" && operation.kind !== "lease-keep-alive";
+    if (!isHopeless && !needsSpace(operation)) return undefined;
     const refusal = space.refusal(group, quorumSpace);
+    const bytes = commandBytes + extraBytes;
     // A single node has no follower that could drop a large entry. It is at risk only if it cannot flush the result.
     const isSizeChecked = consensus.membership.members.length > 1 || extraBytes > 0;
     if (refusal === undefined)
-      return isSizeChecked ? space.sizeRefusal(group, commandBytes + extraBytes) : undefined;
+      return isSizeChecked ? (space.sizeRefusal(group, bytes) ?? this.room.refusal(bytes)) : undefined;
     if (quorumSpace !== "enough" || !consensus.mustStepAside()) return refusal;
     return failure(
       "unavailable",
@@ -290,7 +299,7 @@ export interface Load {
   readonly principals: number;
   /** The version under which the command would be executed. */
   readonly clusterVersion: ClusterVersion;
-  /** Why writes that need free space on the disk are refused; undefined while there is enough. */
+  /** Why the command is refused for lack of disk space, if it is. */
   readonly noSpace: Failure | undefined;
 }
 
@@ -311,7 +320,7 @@ export function admissionRefusal({ identity, operation }: Command, load: Load): 
   if (load.expiries >= EXPIRIES_MAX && addsExpiries(operation)) {
     return overloaded(`the cluster has reached its limit of ${EXPIRIES_MAX} leases and expiring keys`);
   }
-  if (load.noSpace !== undefined && needsSpace(operation)) return load.noSpace;
+  if (load.noSpace !== undefined) return load.noSpace;
   if (load.principals >= PRINCIPALS_MAX && operation.kind === "principal-create") {
     return badRequest(
       `the cluster has reached its limit of ${PRINCIPALS_MAX} principals; revoke unused ones`,

@@ -77,7 +77,6 @@ t.test("a valid command is admitted, and a refused one is not applied", async (t
   t.match(refused(create, { principals: PRINCIPALS_MAX }), { message: /revoke unused ones/ });
   const noSpace = failure("no_space", "not_applied", "the disk is full");
   t.equal(refused(command(PUT), { noSpace }), noSpace);
-  t.equal(refused(command(DELETE), { noSpace }), undefined, "it frees space");
   const empty: Operation = { ...DELETE, key: new Uint8Array(0) };
   t.match(refused(command(empty), {}), { outcome: "not_applied" }, "an invalid key");
 });
