@@ -81,7 +81,6 @@ groups:
           summary: "No member serves the {{ $labels.api }} API; run kvadm status"
           runbook_url: file:///usr/share/doc/kvd/guides/respond-to-alerts.md
       - alert: KvdDiverged
-        # Nodes before 0.10.0 report only the alarm.
         expr: >-
           group without (instance, member, kind, severity)
           (kvd_health_diverged == 1 or kvd_cluster_alarms{kind="disagreement"} > 0)
@@ -159,7 +158,7 @@ groups:
         annotations:
           summary: The leader is changing frequently
       - alert: KvdBehind
-        # A node that is cut off, or older than 0.10.0, exports no lag. It is compared with samples older than its own.
+        # A node that is cut off exports no lag. It is compared with samples older than its own.
         expr: >-
           (kvd_replication_lag_slots
           or max without (instance) (kvd_log_chosen_slot offset 1m) - ignoring (instance) group_right () kvd_applied_slot)
@@ -169,8 +168,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is {{ $value }} slots behind"
       - alert: KvdGroupHasNoLeader
-        # Since 0.10.0, which added kvd_health_diverged, the verdict covers the leaders of shard groups.
-        # The second term is for older nodes, and for groups after the first that fails.
+        # The verdict names only the first group that fails. The second term finds the others.
         expr: >-
           max without (instance, cause) (kvd_health_outage{cause="no_leader",group!="0"})
           or max without (instance) (kvd_group_is_leader{group!="0"}

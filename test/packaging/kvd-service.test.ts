@@ -93,7 +93,7 @@ t.test("the first start and a move schedule the same backup", async (t) => {
 
 t.test("the start waits for the node's own word, and the watchdog for its event loop", async (t) => {
   t.equal(valueFor("Type"), "notify");
-  t.equal(valueFor("NotifyAccess"), "all", "a running node of 0.2 reports through a child");
+  t.equal(valueFor("NotifyAccess"), "all", "Node may be the child of a wrapper");
   t.equal(valueFor("WatchdogSec"), `${DISK_TIMEOUT_MS / 1000 + 30}s`);
   t.equal(valueFor("WatchdogSignal"), "SIGKILL");
 });

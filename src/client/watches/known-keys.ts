@@ -22,33 +22,31 @@ export class KnownKeys {
   records: Map<string, string> | undefined = new Map();
   #bytes = 0;
   /** Deleted keys whose events have not been delivered yet. */
-  #doomed = new Set<string>();
+  #missing = new Set<string>();
   /** Whether a range delete may have been in progress since the keys were last compared with the store. */
   needsVerifying = false;
 
   apply(change: KeyChange): void {
     const { records } = this;
     const name = keyText(change.key);
-    this.#doomed.delete(name);
+    this.#missing.delete(name);
     if (records === undefined) return;
     const { size } = records;
     if (change.kind === "put") records.set(name, fingerprintOf(change.record));
     else records.delete(name);
-    // Nodes before 0.9.0 give no other indication.
-    this.needsVerifying ||= change.kind === "delete" && change.effective !== undefined;
     this.#bytes += (records.size - size) * (change.key.length + ENTRY_BYTES);
     if (this.#bytes > BYTES_MAX) this.records = undefined;
   }
 
   /** Whether a range delete is only partially reported at the end of a revision. `list` reads that revision. */
   async awaitsDeletes(list: () => Listing): Promise<boolean> {
-    if (this.#doomed.size > 0) return true;
+    if (this.#missing.size > 0) return true;
     if (this.needsVerifying && this.records?.size) {
-      const doomed = new Set(this.records?.keys());
-      for await (const { key } of list()) doomed.delete(keyText(key));
-      this.#doomed = doomed;
+      const missing = new Set(this.records?.keys());
+      for await (const { key } of list()) missing.delete(keyText(key));
+      this.#missing = missing;
     }
     this.needsVerifying = false;
-    return this.#doomed.size > 0;
+    return this.#missing.size > 0;
   }
 }

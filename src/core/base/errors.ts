@@ -152,10 +152,7 @@ export const STILL_DELETING = failure(
   "the cluster is still removing the keys of a large range delete; try again in a moment",
 );
 
-/**
- * Whether a request failed only because a range delete is still running. Other errors share the code, and 0.5.0 nodes
- * distinguish this one only by its message.
- */
+/** Whether a request failed only because a range delete is still running. Other errors share its code. */
 export function isStillDeleting(error: unknown): boolean {
   return error instanceof KvdError && error.failure.message.startsWith(STILL_DELETING.message);
 }

@@ -2,7 +2,7 @@ import { concatBytes, equalBytes } from "./bytes.ts";
 import type { Random } from "./seams.ts";
 
 // An incarnation identifies one data directory. It has 7 random bytes, the creation time in 6, and a tag for its origin
-// in 3. Before 0.9.0 all 16 were random, and those releases only compare incarnations for equality.
+// in 3. In a directory from before 0.9.0, all 16 are random.
 
 /** Whether a directory was created empty or from a snapshot. */
 type Origin = "init" | "restore";

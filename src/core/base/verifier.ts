@@ -4,7 +4,7 @@ import type { Crypto } from "./seams.ts";
 
 /**
  * The format of a principal's key. In format 1 the verifier that the cluster stores is enough to open a link. In format
- * 2 it names a public key, and a link needs the private one. Releases before 0.3.0 support only format 1.
+ * 2 it names a public key, and a link needs the private one.
  */
 export type KeyFormat = 1 | 2;
 
@@ -27,7 +27,7 @@ export function isKeyless(verifier: Uint8Array): boolean {
 /** A bcrypt hash that no password matches. It takes as long to check as a real one. */
 export const UNMATCHED_HASH = `$2b$10$${".".repeat(53)}`;
 
-/** A format 2 verifier: a marker followed by the truncated public key hash. Older nodes store it like any other. */
+/** A format 2 verifier: a marker followed by the truncated public key hash. */
 export function verifierOfKey(publicKey: Uint8Array, crypto: Pick<Crypto, "sha256">): Uint8Array {
   return concatBytes([MARK, crypto.sha256(publicKey).subarray(0, VERIFIER_BYTES - MARK.length)]);
 }

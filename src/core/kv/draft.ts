@@ -73,7 +73,7 @@ export interface DraftStart {
   readonly timeMs: number;
   /** The cluster time from which the slot's TTLs count. Defaults to `timeMs`. */
   readonly ttlStartMs?: number;
-  /** The slot's wall-clock time, in Unix milliseconds; 0 until all members run 0.3.0. */
+  /** The slot's wall-clock time, in Unix milliseconds; 0 in a log from before the rule `timed-changes`. */
   readonly wallMs: number;
   /** The wall clock of the slot's leader, which may be behind `wallMs`. */
   readonly leaderMs?: number;

@@ -458,7 +458,7 @@ export class Machine {
     this.#compacted = revision;
   }
 
-  /** Members before 0.3.0 ignore bindings, so every member ignores them until the log says that all are upgraded. */
+  /** Bindings count only from the rule `bound-requests` on. */
   #bindingsOf({ bindings }: Batch | FastBatch, commands: readonly Pick<Command, "identity">[]): Binding[] {
     return this.#usesBindings() && bindings !== undefined ? decodeBindings(bindings, commands) : [];
   }

@@ -107,7 +107,7 @@ export interface MachineMeta {
   readonly leaderLeaseMs: number;
   /** The encoded `OwnedShards`; absent in a cluster that was never sharded. */
   readonly sharding?: Uint8Array;
-  /** Absent until all members run 0.3.0 or later. */
+  /** Absent in a state from before 0.3.0. */
   readonly clusterVersion?: ClusterVersion;
   /** etcd API clients may not read below this revision; absent while it is 0. */
   readonly floor?: number;

@@ -29,7 +29,7 @@ export interface WatchedBackup {
 
 export const WATCHED_BACKUPS = listOf(struct<WatchedBackup>({ name: TEXT, principal: TEXT, untilMs: WHOLE }));
 
-/** kvadm before 0.8.0 sends no backup name. The principal is used instead, until it reports under a real name. */
+/** A report in an old log has no backup name. The principal is used instead, until it reports under a real name. */
 export function standInName(principal: string): string {
   return `unnamed:${principal || "anonymous"}`.slice(0, BACKUP_NAME_CHARACTERS_MAX);
 }

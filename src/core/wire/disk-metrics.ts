@@ -1,7 +1,7 @@
 import { allMetrics, type MetricEntry, metricOf } from "../base/metrics.ts";
 import type { NodeStatus } from "./status-messages.ts";
 
-// Status metrics about the node's files and snapshot transfers. Nodes before 0.6.0 do not report them.
+// Status metrics about the node's files and snapshot transfers.
 
 /** `preparing`: compacted history and truncated slots are being deleted. `waiting`: it is another member's turn. */
 export const DEFRAGMENT_PHASES = ["idle", "preparing", "waiting", "copying"] as const;

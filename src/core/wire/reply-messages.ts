@@ -130,7 +130,7 @@ export type ReplyBody =
       readonly skip: number;
       /** For a request with `atMs`: the time of the revision before `next`. */
       readonly wallMs?: number;
-      /** A range delete may have been in progress at a revision of this page. Nodes before 0.9.0 do not report this. */
+      /** A range delete may have been in progress at a revision of this page. */
       readonly midDelete?: true;
       /** Another reply to the same request follows. Only the gateway's port carries this. */
       readonly isPart?: true;

@@ -88,15 +88,15 @@ type Question =
       readonly limit: number;
       readonly bytesMax: number;
       readonly keysOnly: boolean;
-      /** Requests only the key count. A node before 0.3.0 ignores this, and sends the page. */
+      /** Requests only the key count. */
       readonly counts?: true;
       /** If the page is truncated, also counts the keys in this interval at the page's revision. */
       readonly alsoCounts?: KeyInterval;
-      /** With `alsoCounts` or `revision`: asks for the items in etcd's encoding. A node before 0.5.0 ignores this. */
+      /** With `alsoCounts` or `revision`: asks for the items in etcd's encoding. */
       readonly forEtcd?: true;
       /**
        * With `revision`: requests a diff against this revision, where 0 is the empty store. The response is a
-       * `history`. A node before 0.3.0 ignores this, and sends the page.
+       * `history`.
        */
       readonly since?: number;
       /** With `since` 0: the reply may omit times, authors and deleted keys, which saves a history lookup for each key. */

@@ -18,7 +18,7 @@ export interface PeerStatus {
   readonly rttMs: number;
   /** 0..1 */
   readonly loss: number;
-  /** Absent while the link is down, and from older nodes. */
+  /** Absent while the link is down. */
   readonly path?: PathStatus;
 }
 
@@ -34,9 +34,9 @@ export interface PathStatus {
   /** The bytes that may be in flight, and those that wait to be sent. */
   readonly windowBytes: number;
   readonly queuedBytes: number;
-  /** The age of the link's current keys. Absent for an unencrypted link, and from older nodes. */
+  /** The age of the link's current keys. Absent for an unencrypted link. */
   readonly keysAgeMs?: number;
-  /** The recent minimum round-trip time. Added in 0.9.0. */
+  /** The recent minimum round-trip time. */
   readonly smallestRttMs?: number;
 }
 
@@ -84,11 +84,11 @@ export interface NodeStatus {
   readonly startCount: number;
   readonly damaged: number;
   readonly version: string;
-  /** As of `applied`. Absent from nodes before 0.4.0, and until all members run 0.3.0. */
+  /** As of `applied`. Absent until the first batch. */
   readonly clusterVersion?: ClusterVersion;
   /** The texts of this node's own alarms. */
   readonly alarms: readonly string[];
-  /** The alarms of this node and of the members to which it has a link. Absent if there are none, and before 0.7.0. */
+  /** The alarms of this node and of the members to which it has a link. Absent if there are none. */
   readonly clusterAlarms?: readonly Alarm[];
   /** Names of the voting members known to this node. */
   readonly voters: readonly string[];
@@ -97,13 +97,12 @@ export interface NodeStatus {
   readonly counters: ReadonlyMap<string, number>;
   /** The node's etcd client URL, if it has an etcd listener. Present only if the status includes metrics. */
   readonly doorUrl?: string;
-  /** Absent from older nodes. */
   readonly measures?: NodeMeasures;
-  /** Present only if the status includes metrics. Added in 0.8.0. */
+  /** Present only if the status includes metrics. */
   readonly leading?: LeadingStatus;
   /** The groups at this node, the root group first. Absent in a cluster that has only the root group. */
   readonly groups?: readonly GroupStatus[];
-  /** Present only in the response to a health check. Added in 0.9.0. */
+  /** Present only in the response to a health check. */
   readonly health?: ClusterFacts;
   /** The state of the HTTP and etcd listeners. Added in 0.10.0. */
   readonly listeners?: readonly ListenerReport[];

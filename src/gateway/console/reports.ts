@@ -72,7 +72,7 @@ export interface MemberMetrics {
   readonly syncP99Ms: number | undefined;
   /** The bytes of log and state in use, such as `1.5M`. */
   readonly stored: string;
-  /** The size of the data directory. Absent before 0.6.0. */
+  /** The size of the data directory. */
   readonly onDisk?: string;
   readonly version: string;
   /** The URL of its etcd listener, or `down`. Absent if it has none. */

@@ -125,8 +125,7 @@ export class Causes {
 
   #ofTick(entry: ViewEntry, step: StepLine): readonly Cause[] {
     const { who } = entry;
-    const { heard, rose, started, steppedDown, fault } = this.#memory(who);
-    if (yieldsForDisk(step)) return this.#cause(fault, "likely: its last fault");
+    const { heard, rose, started, steppedDown } = this.#memory(who);
     if (hasNotice(step, "stepped-down")) return this.#faults(who, undefined, entry);
     if (step.view["role"] !== "follower") return this.#cause(rose, `made it ${fieldText(step.view, "role")}`);
     if (step.view["leader"] !== 0) return this.#cause(heard?.entry, "last heard from its leader");
@@ -146,7 +145,7 @@ export class Causes {
   #handOver(entry: ViewEntry, step: StepLine): readonly Cause[] {
     const memory = this.#memory(entry.who);
     if (hasNotice(step, "became-leader")) memory.yielded = undefined;
-    if (step.input["kind"] === "hand-over" || yieldsForDisk(step)) memory.yielded = entry;
+    if (step.input["kind"] === "hand-over") memory.yielded = entry;
     const isSent = entry.departures.some(({ message }) => message["kind"] === "hand-over");
     return isSent && memory.yielded !== entry
       ? this.#cause(memory.yielded, "began the leadership transfer")
@@ -265,9 +264,4 @@ function votesIn(message: JsonObject): readonly string[] {
   const subject = `${kind} ${fieldText(message, "ballot")}`;
   if (kind === "accepted") return texts(message, "slots").map((slot) => `${subject} ${slot}`);
   return kind === "promise" || (kind === "pre-vote-reply" && message["granted"] === true) ? [subject] : [];
-}
-
-/** Only recordings from before 0.8.0 have these notices. */
-function yieldsForDisk(step: StepLine): boolean {
-  return hasNotice(step, "slow-disk") || hasNotice(step, "steps-aside");
 }

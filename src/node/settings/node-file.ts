@@ -16,9 +16,9 @@ import { KEYS_SCHEMA, keysBody, nodeKeysOf } from "./node-keys-text.ts";
 const FORMAT_PLAIN = 1;
 /** Adds keys. */
 const FORMAT_KEYS = 2;
-/** Adds a certificate. Versions before 0.3.0 do not read it. */
+/** Adds a certificate. */
 const FORMAT_TLS = 3;
-/** Adds inherited settings. Versions before 0.5.0 do not read it. */
+/** Adds inherited settings. */
 const FORMAT = 4;
 const CLUSTER_ID_BYTES = 32;
 const CHECK_BYTES = 8;

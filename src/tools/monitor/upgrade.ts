@@ -102,7 +102,7 @@ export function refusedMembers(upgrade: Upgrade): readonly string[] {
   return membersBefore(upgrade.required, upgrade);
 }
 
-/** Such as `0.5.0 runs on n1, n2; 0.6.0 runs on n3`. */
+/** Such as `0.12.0 runs on n1, n2; 0.13.0 runs on n3`. */
 export function releasesText({ releases }: Upgrade): string {
   return [...releases].map(([release, names]) => `${release} runs on ${names.join(", ")}`).join("; ");
 }

@@ -133,7 +133,7 @@ export function refuseOther({ name, address, role }: Member, step: AddStep): voi
     throw differs(`${name} is a member, but not a learner: omit --learner`);
 }
 
-/** The leader reports the disk of any node that has ever connected, unless it is unencrypted or older than 0.8.0. */
+/** The leader reports the disk of any node that has ever connected, unless it is unencrypted. */
 async function hasRun(run: Run, client: Client, { name, role, incarnation }: Member): Promise<boolean> {
   if (role === "voter" || incarnation.length > 0) return true;
   const polled = (await pollMembers(client, timeoutOf(run))).find((one) => one.name === name);

@@ -42,7 +42,7 @@ export async function withAdmin<T>(run: Run, use: (client: Client) => Promise<T>
       client.close();
     }
   }
-  const message = `the node does not accept the keys in ${directory}: -E must point to the directory's own node, and it must run 0.3.0 or later`;
+  const message = `the node does not accept the keys in ${directory}: -E must point to the directory's own node`;
   throw new ProgramError(message, { reason: "refused", code: "forbidden", cause: refusal });
 }
 

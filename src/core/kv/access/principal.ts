@@ -15,7 +15,7 @@ export const ROLES_BEFORE_0_4 = ROLES.slice(0, 3);
 /** etcd's name for the admin role and for the user that must have it. */
 export const ROOT = "root";
 
-/** Principal fields added in 0.4.0. Empty fields are omitted. */
+/** The optional fields of a principal. Empty ones are omitted. */
 export interface Extension {
   /** Permissions besides those of its role. */
   readonly grants: readonly Grant[];

@@ -56,7 +56,7 @@ export class Principals {
     return this.#rows.size - Number(this.#rows.has(REVISION_ROW));
   }
 
-  /** etcd's `AuthRevision`. Since 0.5.0, incremented on every user or role change. */
+  /** etcd's `AuthRevision`. Incremented on every user or role change. */
   get revision(): number {
     return this.#rows.get(REVISION_ROW)?.serial ?? 1;
   }

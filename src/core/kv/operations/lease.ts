@@ -55,7 +55,7 @@ export const leaseKeepAlive = operation({
   valueCost: READS_NO_VALUE,
   apply({ leaseId, owner }, draft) {
     const { expiries, timeMs, revision } = draft;
-    // Members before 0.5.0 let any etcd user renew any lease.
+    // In an older log, any etcd user may renew any lease.
     const isUnchecked =
       !hasRule(draft.clusterVersion, "etcd-lease-rights") &&
       draft.principals.get(owner ?? "")?.role === "none";

@@ -11,7 +11,7 @@ import { keyText } from "../key-text.ts";
 import { isOverwrittenLock, leaseInKey } from "../lock-key.ts";
 import type { Expiry, Lease } from "../state.ts";
 
-/** Members before 0.5.0 refuse another user's lease if it has more keys. */
+/** In a log from before the rule `etcd-lease-rights`, another user's lease is refused if it has more keys. */
 const SHARED_LEASE_KEYS_MAX_BEFORE_0_5 = 1_000;
 /** Predicates cached by a user's grants. Each lease caches the last predicate that its keys satisfied. */
 const WRITE_TESTS = new WeakMap<readonly Grant[], KeyTest>();

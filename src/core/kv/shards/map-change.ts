@@ -54,7 +54,7 @@ type RoutineChange =
   | ({ readonly kind: "switch-owner" } & Handoff)
   | { readonly kind: "end-move" };
 
-/** Map changes added in 0.3.0 or later. Only the operation `repair-map` carries them. */
+/** The map changes that only the operation `repair-map` carries. */
 type Repair =
   /** Cancels the current and pending moves, except those out of lost groups. */
   | { readonly kind: "cancel-moves" }

@@ -12,7 +12,7 @@ import { SCOPE, shardBit } from "./shard.ts";
 
 /**
  * Returns an error if this group cannot execute the operation. The refusal is not stored as a result, so another group
- * may still execute the request. Since 0.5.0, a backup can mark the side log of every group.
+ * may still execute the request. A backup can mark the side log of every group.
  */
 export function writeRefusal(
   ownedShards: OwnedShards,

@@ -2,7 +2,7 @@ import { concatBytes, EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 
 /**
  * A hint says why a hello was rejected. The two sides share no key, so it is sent in cleartext and can be forged. In
- * every protocol version it is an unencrypted packet whose payload begins with this one byte. Since 0.3.0, a node with
+ * every protocol version it is an unencrypted packet whose payload begins with this one byte. A node with
  * keys appends a prefix of its cluster ID.
  */
 export const HINT = {

@@ -16,7 +16,7 @@ export interface Witness {
 export interface PeerHello {
   readonly kind: "peer";
   readonly clusterId: Uint8Array;
-  /** Identifies the history. Absent before 0.9.0, and until the sender has learned it. */
+  /** Identifies the history. Absent until the sender has learned it. */
   readonly bootstrapId?: Uint8Array;
   readonly node: NodeId;
   readonly incarnation: Uint8Array;
@@ -62,7 +62,7 @@ export type HelloReply =
       readonly bootstrapId?: Uint8Array;
       /** What bootstrap is still waiting for. The node does not belong to a cluster history yet. */
       readonly pending?: string;
-      /** The epoch of the node's membership. Absent before 0.9.0. */
+      /** The epoch of the node's membership. */
       readonly epoch?: number;
       readonly node: string;
       /** The current cluster time, from which the client computes deadlines. */

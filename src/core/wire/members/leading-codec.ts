@@ -29,7 +29,6 @@ export interface SurveyMessage extends CostReport {
   readonly isAnswer: boolean;
   /** The sender is considering a leadership transfer, and asks all members to measure often. */
   readonly isHurried: boolean;
-  /** Empty before 0.9.0. */
   readonly traffic: readonly Traffic[];
   readonly padding: Uint8Array;
 }
@@ -41,7 +40,7 @@ export interface LeadMove extends MoveGrounds {
   readonly to: NodeId;
   /** Number of recent leadership transfers made to reduce latency, including this one. */
   readonly streak: number;
-  /** The traffic just before the transfer. Empty if the transfer must not be reverted, and before 0.9.0. */
+  /** The traffic just before the transfer. Empty if the transfer must not be reverted. */
   readonly baseline: readonly Traffic[];
 }
 

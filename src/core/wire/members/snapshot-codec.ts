@@ -14,13 +14,13 @@ export interface OfferedDraft {
   readonly chunks: number;
   /** An estimate of its final size. */
   readonly bytesMax: number;
-  /** The snapshot will have at least this version. Releases before 0.6.0 report the lowest. */
+  /** The snapshot will have at least this version. */
   readonly clusterVersion: ClusterVersion;
 }
 
 /**
  * A sentinel hash that a member requests to report that it has all slots below `least`. A "none" response stops the
- * reports. Releases before 0.6.0 send it immediately.
+ * reports.
  */
 export const NO_SNAPSHOT = new Uint8Array(SNAPSHOT_HASH_BYTES);
 
@@ -39,7 +39,7 @@ export type SnapshotMessage =
       readonly answer: "offered";
       readonly manifest: Uint8Array;
       readonly draftId?: Uint8Array | undefined;
-      /** The size of the sender's own state. Releases before 0.6.0 do not report it. */
+      /** The size of the sender's own state. */
       readonly stateBytes?: number | undefined;
     }
   | { readonly kind: "snapshot-offer"; readonly answer: "making"; readonly draft?: OfferedDraft | undefined }

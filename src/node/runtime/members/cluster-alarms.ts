@@ -17,7 +17,7 @@ type Links = Pick<PeerLinks, "linkTo" | "memberOf">;
  * again over each new link. A list counts only while the link that brought it is up, so a member that has restarted or
  * left leaves no alarm behind. The lists bypass the log, because they matter most when the log cannot be written.
  *
- * Nothing but the display depends on them. A member before 0.7.0 sends none, and drops those that it gets.
+ * Nothing but the display depends on them.
  */
 export class ClusterAlarms {
   readonly silent: SilentMembers;

@@ -4,7 +4,7 @@ import { encodeDefragment } from "../../../core/wire/members/defragment-codec.ts
 import type { NodeContext } from "../node-context.ts";
 
 const REPEAT_MS = 100;
-/** The timeout for replies to a claim. Members that are down or older than 0.7.0 do not reply. */
+/** The timeout for replies to a claim. Members that are down do not reply. */
 const LISTEN_MS = 450;
 /** A member that is silent for this long loses its turn. */
 const SILENCE_MS = 5000;

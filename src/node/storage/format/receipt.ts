@@ -10,7 +10,7 @@ import { decodeManifest } from "./snapshot-manifest.ts";
 
 /**
  * Records how much of a snapshot has been received, so that the transfer can resume after a restart. The commit that
- * finishes the state removes it. Releases before 0.6.0 never see it, because they delete such a state unread.
+ * finishes the state removes it.
  */
 export interface Receipt {
   readonly outline: SnapshotOutline;

@@ -79,7 +79,7 @@ export const STATE_TABLES = ["meta", ...ROW_TABLES] as const;
  * The tables that formats 19 and 20 added. `side` holds the side log (`kv/side-log.ts`).
  * `replaced` has the same rows as `keys`, without references. A row of `audit` has an
  * entry of the audit trail under its id, or the trail's setting under 0. No mark counts these rows. An older state gets the
- * tables when it is opened for writing. Version 0.2.0 refuses a snapshot with such rows.
+ * tables when it is opened for writing.
  */
 export const ADDED_TABLES: ReadonlySet<string> = new Set<RowTable>(["replaced", "audit", "side"]);
 /**

@@ -243,7 +243,7 @@ export class SnapshotWriter {
     if (position.kind === "ended") return this.#endStep();
     const table = WALKED_TABLES[position.table];
     const { state, holdFlushes } = this.#parts;
-    // Until all members run 0.3.0, this snapshot may be installed by one that lacks the newer tables.
+    // A state from before 0.3.0 has the snapshot of its release, without the newer tables.
     const isForOld = holdFlushes === undefined && state.mark.machine.clusterVersion === undefined;
     if (table === undefined || (ADDED_TABLES.has(table) && isForOld)) return this.#endWalk();
     this.#isStepping = true;

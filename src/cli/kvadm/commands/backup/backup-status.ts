@@ -10,7 +10,7 @@ import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 
 const NONE =
-  "no backup is monitored: none has run yet, all are retired, or the upgrade to 0.8.0 is not finished\n";
+  "no backup is monitored: none has run yet, or all are retired\n";
 
 export const backupStatus: Command = {
   usage: "status",

@@ -40,8 +40,8 @@ export function mustApplyAtLeaderFirst(operation: Operation, machine: Pick<Machi
 }
 
 /**
- * The writes that came from other voters over their current links. Call it each time an Accept is sent: a follower that runs
- * 0.10.0 trusts these ids, and reuses them after a restart.
+ * The writes that came from other voters over their current links. Call it each time an Accept is sent, because a
+ * follower reuses its ids after a restart.
  */
 export function forwardedAmong(
   origins: ProposedBatch["origins"],
