@@ -67,12 +67,12 @@ function conclusion({ outcome, samples, decisiveMs, isInterrupted }: BlameReport
     return `The bootstrap trial or the storage trial fails before the run begins, so there is no earlier time.\nSee the failure: ${replay}`;
   if (decisiveMs === undefined)
     return `Every branch fails, even from 0 ms: the failure was always inevitable.\nSee the failure: ${replay}`;
-  const isDoomed = samples.some(
+  const hadFailed = samples.some(
     ({ atMs, trials, same, other }) => atMs === decisiveMs && same + other === trials,
   );
   return (
     `The failure became inevitable between ${decisiveMs} and ${decisiveMs + 1} ms: no later branch avoided it.\n` +
-    (isDoomed
+    (hadFailed
       ? "The last branches that avoided it violated other invariants, so the cause may lie earlier.\n"
       : "") +
     `See that moment: ${replay} --from ${Math.max(0, decisiveMs - CONTEXT_MS)} --to ${decisiveMs + CONTEXT_MS}`

@@ -5,7 +5,7 @@ import type { LeaderPolicy } from "../base/leader-policy.ts";
 import { VALUE_BYTES_MAX, VALUE_BYTES_MAX_BEFORE_UPGRADE } from "../base/limits.ts";
 import type { Principals } from "./access/principals.ts";
 import type { AuditTrail } from "./audit/trail.ts";
-import { type Clearing, dooms } from "./clearings.ts";
+import { type Clearing, covers } from "./clearings.ts";
 import type { Expiries } from "./expiries.ts";
 import { ANONYMOUS, type Author, type Authors } from "./history/authors.ts";
 import { arrivalNote, type ChangeRecord, type OpenChange, touchNote } from "./history/change-record.ts";
@@ -352,8 +352,8 @@ export class Draft {
     this.expiries.set(text, undefined);
     this.#note(key, hash, changed, undefined);
     this.#setTombstone(text, { table: "tombstones", key, revision });
-    // Any removal of a doomed key, including by expiry, counts as a late removal.
-    const late = this.clearings.find((clearing) => dooms(clearing, key, { modRevision: previousRevision }));
+    // Any removal of a covered key, including by expiry, counts as a late removal.
+    const late = this.clearings.find((clearing) => covers(clearing, key, { modRevision: previousRevision }));
     const change = { key, revision, record: undefined, previousRevision };
     this.#addEvent(
       late === undefined ? change : { ...change, effectiveRevision: late.revision },

@@ -54,11 +54,10 @@ export class ApiAnswers {
     const right = this.#under(prefix, revision);
     const isRight = ({ key, record }: Listed["items"][number], at: number): boolean =>
       key === right[at]?.key && (record === undefined || equalRecords(record, right[at].record));
+    const isTruncated = items.length < right.length;
+    const isPrefix = items.every(isRight) && (items.length > 0 || !isTruncated);
     demand(
-      items.every(isRight) &&
-        items.length < right.length === more &&
-        (items.length > 0 || !more) &&
-        (count ?? right.length) === right.length,
+      isPrefix && more === isTruncated && (count === undefined || count === right.length),
       "I22 a list shows one revision",
       () =>
         `${who} got ${keysOf(items)} at revision ${revision} (more: ${more}, count: ${count}); expected ${keysOf(right)}`,

@@ -4,7 +4,7 @@ import { type GroupId, ROOT_GROUP, type Slot, slot as slotAt } from "../../core/
 import { SLOT_KEYS_MAX } from "../../core/base/limits.ts";
 import type { Crypto } from "../../core/base/seams.ts";
 import type { RequestId } from "../../core/calls/request-id.ts";
-import { dooms } from "../../core/kv/clearings.ts";
+import { covers } from "../../core/kv/clearings.ts";
 import type { Batch, Command, RequestIdentity, Result } from "../../core/kv/command.ts";
 import { changedKeysMax, keysOfOperation } from "../../core/kv/command.ts";
 import { type Binding, decodeBindings } from "../../core/kv/exactly-once/bindings.ts";
@@ -224,7 +224,7 @@ export class Ledger {
         );
         if (
           !removed.some(
-            ({ key, previousRevision }) => isDue(key) && dooms(one, key, { modRevision: previousRevision }),
+            ({ key, previousRevision }) => isDue(key) && covers(one, key, { modRevision: previousRevision }),
           )
         )
           continue;

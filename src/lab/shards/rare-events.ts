@@ -121,17 +121,12 @@ export class RareEvents {
     const { present: nodes, ledger } = this.#cluster;
     const voters = this.#voters;
     const pairs = nodes.flatMap((one, at) => nodes.slice(at + 1).map((other) => [one, other]));
-    const spare = pairs.filter(
-      (pair) => 2 * pair.filter(({ id }) => voters.includes(id)).length < voters.length,
-    );
+    const spare = pairs.filter((pair) => isMinority(pair, voters));
     const owners = ({ groups, prefixes }: ShardMap): readonly ShardGroup[] =>
       groups.filter(({ id }) => prefixes.some(({ targets }) => targets.includes(id)));
-    const fatal = () =>
-      spare.filter((pair) =>
-        owners(ledger.map).some(
-          ({ members }) => members.length <= 4 && pair.every(({ id }) => members.includes(id)),
-        ),
-      );
+    const endsQuorum = (pair: typeof nodes) => (group: ShardGroup) =>
+      pair.every(({ id }) => group.members.includes(id)) && !isMinority(pair, group.members);
+    const fatal = () => spare.filter((pair) => owners(ledger.map).some(endsQuorum(pair)));
     await this.#until(
       () => fatal().length > 0,
       async ({ shards }) => {
@@ -192,4 +187,9 @@ export class RareEvents {
   #note(event: string, group?: GroupId): void {
     this.#cluster.trace.add("ops", `rare:${event}`, `${group ?? ""}`);
   }
+}
+
+/** Whether the voters keep their quorum without these nodes. */
+function isMinority(nodes: readonly { readonly id: NodeId }[], voters: readonly NodeId[]): boolean {
+  return 2 * nodes.filter(({ id }) => voters.includes(id)).length < voters.length;
 }

@@ -1,6 +1,6 @@
 import type { KeyChange } from "../../client/replies.ts";
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
-import { type Clearing, dooms } from "../../core/kv/clearings.ts";
+import { type Clearing, covers } from "../../core/kv/clearings.ts";
 import type { Operation } from "../../core/kv/command.ts";
 import type { Author } from "../../core/kv/history/authors.ts";
 import type { KeyRecord } from "../../core/kv/key-record.ts";
@@ -58,7 +58,7 @@ export class Reference {
   /** For each key, the latest time at which it was read. */
   readonly #readAtMs = new Map<string, number>();
   /** The keys that a range delete has yet to remove. */
-  readonly #doomed = new Map<string, Effective>();
+  readonly #covered = new Map<string, Effective>();
   /** The keys that were in a lost group. */
   readonly lostKeys = new Set<string>();
   #moment = 0;
@@ -96,8 +96,8 @@ export class Reference {
   onClearing(clearing: Clearing, wallMs: number | undefined): void {
     for (const [key, versions] of this.#versions) {
       const record = versions.at(-1)?.record;
-      if (record && dooms(clearing, textBytes(key), record))
-        this.#doomed.set(key, { revision: clearing.revision, wallMs });
+      if (record && covers(clearing, textBytes(key), record))
+        this.#covered.set(key, { revision: clearing.revision, wallMs });
     }
   }
 
@@ -208,7 +208,7 @@ export class Reference {
       if (record === undefined) store?.remove(key);
       else store?.correct(key, record);
       store?.setEnd(key, machine.expiries.of(key));
-      this.#doomed.delete(key);
+      this.#covered.delete(key);
       this.lostKeys.add(key);
       this.#add(key, machine.revision, record, {});
       this.#readAtMs.delete(key);
@@ -234,8 +234,8 @@ export class Reference {
       "the times of a key never fall, and stay above those that were read",
       () => `${key} was changed at ${wallMs}, before ${leastMs}`,
     );
-    const effective = this.#doomed.get(key);
-    this.#doomed.delete(key);
+    const effective = this.#covered.get(key);
+    this.#covered.delete(key);
     versions.push({
       moment: ++this.#moment,
       revision,

@@ -193,9 +193,9 @@ const WRITES: Record<Operation["kind"], readonly Case[] | string> = {
     },
     {
       name: "txn-delete",
-      prepare: stored("doomed/", DELETED),
-      library: (client, options) => client.txn({ do: [{ deletePrefix: "doomed/" }] }, options),
-      etcd: () => etcd("KV.DeleteRange", { ...range("doomed"), prevKv: true }),
+      prepare: stored("deleted/", DELETED),
+      library: (client, options) => client.txn({ do: [{ deletePrefix: "deleted/" }] }, options),
+      etcd: () => etcd("KV.DeleteRange", { ...range("deleted"), prevKv: true }),
     },
   ],
   touch: [
@@ -380,8 +380,8 @@ export function shardedCases(tags: readonly string[]): readonly Case[] {
     },
     {
       name: "txn-delete",
-      prepare: storedInEach("doomed/", DELETED),
-      library: (client, options) => client.txn({ do: [{ deletePrefix: next("doomed/") }] }, options),
+      prepare: storedInEach("deleted/", DELETED),
+      library: (client, options) => client.txn({ do: [{ deletePrefix: next("deleted/") }] }, options),
     },
     {
       name: "range",

@@ -110,11 +110,11 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     invariants: [22],
     detectors: [testFile("node/runtime/clearing.long"), SWARM],
     apply() {
-      override(clearings, "dooms", (dooms) => (one, key) => dooms(one, key, { modRevision: 0 }));
+      override(clearings, "covers", (covers) => (one, key) => covers(one, key, { modRevision: 0 }));
     },
   },
   {
-    name: "doomed-keys-are-read",
+    name: "covered-keys-are-read",
     breaks: "a range shows the keys that a range delete has yet to remove",
     invariants: [22],
     detectors: [testFile("node/runtime/clearing.long"), SWARM],
@@ -146,7 +146,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    name: "doomed-key-is-overwritten",
+    name: "covered-key-is-overwritten",
     breaks: "a write finds the old record of a key that a range delete has yet to remove",
     invariants: [22],
     detectors: [testFile("node/runtime/clearing.long"), SWARM],

@@ -29,7 +29,9 @@ export async function otherSecretAt(
   wanted: string,
   isOwn: (text: string) => boolean,
 ): Promise<readonly string[]> {
-  const text = textAt(path);
+  if (!isRegularFile(path)) return [];
+  const text = readableText(path);
+  // An unreadable or binary file may hold anything.
   if (text === undefined) return [path];
   if (!SECRET.test(text) || isOwn(text)) return [];
   if (!(await isInUse(run, path, text))) return [path];
@@ -80,9 +82,7 @@ function isSameFile(path: string, other = ""): boolean {
   return isRegularFile(other) && realpathSync(path) === realpathSync(other);
 }
 
-/** Undefined if the file is unreadable or binary. */
-function textAt(path: string): string | undefined {
-  if (!isRegularFile(path)) return "";
+function readableText(path: string): string | undefined {
   try {
     return readSavedText(path).text.trim();
   } catch {

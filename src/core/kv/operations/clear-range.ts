@@ -6,7 +6,7 @@ import { isOneKey } from "../access/key-access.ts";
 import { count, fence, field, flag } from "../arguments/fields.ts";
 import { badRequest, invalidRangeReason } from "../arguments/invalid-reasons.ts";
 import { deletionActs } from "../audit/entry.ts";
-import { CLEARINGS_MAX, type Clearing, dooms, meetsClearing } from "../clearings.ts";
+import { CLEARINGS_MAX, type Clearing, covers, meetsClearing } from "../clearings.ts";
 import type { Draft, FoundKey } from "../draft.ts";
 import { ANONYMOUS, type Author } from "../history/authors.ts";
 import type { KeyInterval } from "../key-record.ts";
@@ -130,7 +130,7 @@ function* walkKeys({ limit, stepKeys, scope, ...interval }: CountedRange, draft:
 export function* continueClearing(draft: Draft): Pausable<void> {
   const [clearing, ...others] = draft.clearings;
   if (clearing === undefined) return;
-  const doomed: FoundKey[] = [];
+  const covered: FoundKey[] = [];
   let seen = 0;
   let next: Uint8Array | undefined;
   for (const item of draft.scanHeads(clearing)) {
@@ -138,11 +138,11 @@ export function* continueClearing(draft: Draft): Pausable<void> {
     else if (seen++ === clearing.stepKeys) {
       next = copyBytes(item[0]);
       break;
-    } else if (dooms(clearing, ...item)) doomed.push({ key: item[0], modRevision: item[1].modRevision });
+    } else if (covers(clearing, ...item)) covered.push({ key: item[0], modRevision: item[1].modRevision });
   }
   draft.begin();
   draft.author = authorOf(clearing);
-  yield* draft.deleteFound(doomed);
+  yield* draft.deleteFound(covered);
   draft.clearings = next === undefined ? others : [{ ...clearing, start: next }, ...others];
 }
 
@@ -157,14 +157,14 @@ export function clearingRefusal(
   return { ...STILL_DELETING, code: "overloaded" };
 }
 
-/** Removes any doomed keys that a request names individually, before the range delete reaches them. */
+/** Removes any covered keys that a request names individually, before the range delete reaches them. */
 export function* removeNamed(intervals: readonly KeyInterval[], draft: Draft): Pausable<void> {
   const { author } = draft;
   for (const clearing of draft.clearings) {
     draft.begin();
     for (const { start: key } of intervals.filter((one) => isOneKey(one) && meetsClearing([clearing], one))) {
       const head = draft.head(key);
-      if (head === undefined || !dooms(clearing, key, head)) continue;
+      if (head === undefined || !covers(clearing, key, head)) continue;
       draft.author = authorOf(clearing);
       yield* draft.deleteFound([{ key, modRevision: head.modRevision }]);
     }

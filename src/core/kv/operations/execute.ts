@@ -20,7 +20,7 @@ export function* execute(operation: Operation, draft: Draft): Pausable<CommandOu
   return "kind" in applied ? applied : yield* applied;
 }
 
-/** Ensures that the operation touches no doomed key, or returns why it must be retried later. */
+/** Ensures that the operation touches no covered key, or returns why it must be retried later. */
 export function* makeWay(operation: Operation, draft: Draft): Pausable<Failure | undefined> {
   if (invalidReason(operation) !== undefined) return undefined;
   const intervals = keysOfOperation(operation);

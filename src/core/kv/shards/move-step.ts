@@ -46,7 +46,7 @@ export class MoveSteps {
     if (step.kind === "cancel" || step.kind === "reclaim") return this.#cancel(part, step.kind);
     switch (part.kind) {
       case "offered":
-        // The target group would mistake doomed keys for live ones.
+        // The target group would mistake covered keys for live ones.
         return step.kind === "release" && this.#draft.clearings.length === 0
           ? this.#release(part)
           : undefined;

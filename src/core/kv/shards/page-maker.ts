@@ -1,7 +1,7 @@
 import { assert } from "../../base/assert.ts";
 import { BOUNDS, type Bounds } from "../../base/bounds.ts";
 import { prefixEnd } from "../../base/bytes.ts";
-import { isDoomed } from "../clearings.ts";
+import { isCovered } from "../clearings.ts";
 import { encodeExecuted } from "../exactly-once/executed-layout.ts";
 import { touchedKey } from "../history/change-record.ts";
 import type { KeyRecord } from "../key-record.ts";
@@ -162,7 +162,7 @@ export class PageMaker {
     const { clearings, expiries } = this.#source.machine;
     const text = keyText(key);
     // A lost group never finishes its range deletes.
-    const isGone = stored !== undefined && isDoomed(clearings, key, stored);
+    const isGone = stored !== undefined && isCovered(clearings, key, stored);
     const [record, expiry] = isGone ? [] : [stored, expiries.of(text)];
     assert(expiry?.kind !== "lease", "a sharded key has no lease");
     this.#rows.set(text, { key, record, expiresMs: expiry?.expiresMs });

@@ -57,7 +57,7 @@ export function mustWait({ clearings }: ReferenceStore, operation: Operation): b
 }
 
 /** Whether a key with this record was deleted by one of these clearings, although it is still stored. */
-export function isDoomed(clearings: readonly Clearing[], key: string, modRevision: number): boolean {
+export function isCovered(clearings: readonly Clearing[], key: string, modRevision: number): boolean {
   return clearings.some(
     ({ start, end, revision }) => keyText(start) <= key && key < keyText(end) && modRevision <= revision,
   );
@@ -66,7 +66,7 @@ export function isDoomed(clearings: readonly Clearing[], key: string, modRevisio
 function without(store: ReferenceStore, clearing: Clearing, keys: readonly string[]): ReferenceStore {
   const after = new ReferenceStore(store);
   for (const key of keys)
-    if (isDoomed([clearing], key, store.records.get(key)?.modRevision ?? 0)) after.remove(key);
+    if (isCovered([clearing], key, store.records.get(key)?.modRevision ?? 0)) after.remove(key);
   return after;
 }
 

@@ -1,7 +1,7 @@
 import type { Clearing } from "../../../core/kv/clearings.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import type { Model, ModelChange } from "./model.ts";
-import { isDoomed } from "./reference-clearing.ts";
+import { isCovered } from "./reference-clearing.ts";
 
 /** The model's history as readers see it: a range delete is atomic at its revision, even if keys are removed later. */
 export class ShownPast {
@@ -20,7 +20,7 @@ export class ShownPast {
     if (stored === undefined) return undefined;
     const put = stored.record ? stored : this.#model.lastChangeOf(key, stored.revision - 1);
     const upTo = stored.record ? revision : stored.revision - 1;
-    const clearing = put && this.#begun(upTo).find((one) => isDoomed([one], key, put.revision));
+    const clearing = put && this.#begun(upTo).find((one) => isCovered([one], key, put.revision));
     if (put === undefined || clearing === undefined) return stored;
     const { wallMs } = this.#model.changeAt(this.#model.placeOf(clearing.revision))?.change ?? stored;
     const removal = stored.record ? this.#changeAfter(key, revision) : stored;

@@ -2,7 +2,7 @@
 // finishes the delete. Every other reader reads it through this file, and sees the delete as finished.
 
 import type { Crypto } from "../../../core/base/seams.ts";
-import { isDoomed } from "../../../core/kv/clearings.ts";
+import { isCovered } from "../../../core/kv/clearings.ts";
 import type { Row } from "../../../core/kv/slot-effects.ts";
 import type { KeyRow, MachineMeta, ReplacedRow } from "../../../core/kv/state.ts";
 import type { StoredRow } from "./snapshot-chunks.ts";
@@ -15,7 +15,7 @@ export function visibleRow(crypto: Crypto, machine: MachineMeta, stored: StoredR
 }
 
 export function visibleKey({ clearings }: MachineMeta, row: KeyRow): KeyRow {
-  const isGone = clearings && row.record && isDoomed(clearings, row.key, row.record);
+  const isGone = clearings && row.record && isCovered(clearings, row.key, row.record);
   return isGone ? { ...row, record: undefined } : row;
 }
 

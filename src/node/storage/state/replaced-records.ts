@@ -131,7 +131,7 @@ export class ReplacedRecords {
     return this.#isSpaceLow && effectiveRevision !== undefined && effectiveRevision <= this.#meta.compacted;
   }
 
-  /** Checks every change of a stored revision, because an expiry can remove doomed keys together with others. */
+  /** Checks every change of a stored revision, because an expiry can remove covered keys together with others. */
   #revisionNeedsNoRecord(revision: number): boolean {
     let needsNone = this.#checkedRevisions.get(revision);
     if (needsNone !== undefined) return needsNone;

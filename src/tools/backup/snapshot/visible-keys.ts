@@ -13,17 +13,17 @@ export function countingKeys(
 ): SnapshotSource & { keyCount(): number } {
   const { machine } = source.manifest;
   // A later row replaces an earlier one, so a counter would not do.
-  const doomed = new Set<string>();
+  const covered = new Set<string>();
   async function* rows(): ReturnType<SnapshotSource["rows"]> {
     for await (const page of source.rows()) {
       for (const stored of page) {
         const row = visibleRow(crypto, machine, stored);
         if (row.table !== "keys") continue;
-        if (stored.value !== undefined && row.record === undefined) doomed.add(keyText(row.key));
-        else doomed.delete(keyText(row.key));
+        if (stored.value !== undefined && row.record === undefined) covered.add(keyText(row.key));
+        else covered.delete(keyText(row.key));
       }
       yield page;
     }
   }
-  return { ...source, ...(machine.clearings && { rows }), keyCount: () => machine.keyCount - doomed.size };
+  return { ...source, ...(machine.clearings && { rows }), keyCount: () => machine.keyCount - covered.size };
 }

@@ -30,17 +30,17 @@ export async function leaveUnclaimed(registry: Registry, chosen: readonly Candid
 }
 
 /** Throws `bad_request` if deleting these objects would cascade to such a volume's claim. */
-export async function refuseErasure(registry: Registry, doomed: readonly Candidate[]): Promise<void> {
-  if (doomed.length === 0) return;
-  const paths = new Set(doomed.map(({ name }) => pathOf(name)));
-  const uids = new Set(doomed.map(({ uid }) => uid));
+export async function refuseErasure(registry: Registry, deletions: readonly Candidate[]): Promise<void> {
+  if (deletions.length === 0) return;
+  const paths = new Set(deletions.map(({ name }) => pathOf(name)));
+  const uids = new Set(deletions.map(({ uid }) => uid));
   for await (const { name, record } of objectsOf(registry, { resource: VOLUMES })) {
     const claim = guardingClaimOf(objectIn(record));
     if (claim === undefined) continue;
-    const isDoomed =
+    const isErased =
       [pathOf(claim), ...homesOf(claim)].some((path) => paths.has(path)) ||
       ownedOf(objectIn(await recordOf(registry, claim))).ownerUids.some((uid) => uids.has(uid));
-    if (!isDoomed) continue;
+    if (!isErased) continue;
     const problem = `this would delete ${fullLabelOf(claim)}, and Kubernetes would then erase its volume`;
     throw misuse(
       visible(`${problem}; to keep the files, first run kubectl patch pv ${name.name} -p ${RETAIN}`),

@@ -62,7 +62,7 @@ export async function chooseUndo(
   const risks = new Risks();
   const chosen: Candidate[] = [];
   /** The objects that the undo deletes, or makes terminating again. */
-  const doomed: Candidate[] = [];
+  const deletions: Candidate[] = [];
   const newcomers: Candidate[] = [];
   /** The objects with changes by users since the restore. */
   const staying: Candidate[] = [];
@@ -90,11 +90,11 @@ export async function chooseUndo(
       if (one.reason !== undefined && one.fate !== "deleted") staying.push(one);
       // An encrypted namespace may have been terminating.
       if (one.fate === "created" || isTerminating(old) || (old === undefined && hasContents(name)))
-        doomed.push(one);
+        deletions.push(one);
     }
     refuseTooMany(chosen.length + Math.max(newcomers.length, staying.length));
   }
-  spare(doomed, staying);
+  spare(deletions, staying);
   const created = chosen.filter(({ fate }) => fate === "created");
   // These would never be garbage-collected once their namespace is deleted.
   const gone = new Set(created.flatMap(({ name, reason }) => (reason ? [] : pathOf(name))));
@@ -110,16 +110,16 @@ export async function chooseUndo(
     await leaveUnclaimed(registry, chosen);
     await refuseErasure(
       registry,
-      doomed.filter(({ reason }) => !reason),
+      deletions.filter(({ reason }) => !reason),
     );
   };
   return { chosen, hasFound: true, review };
 }
 
-/** Skips each doomed object whose deletion would take a staying one with it, and the dependents of all that stays. */
-function spare(doomed: readonly Candidate[], staying: readonly Candidate[]): void {
-  const ownership = new Ownership(doomed);
-  const byPath = new Map(doomed.map((one) => [pathOf(one.name), one]));
+/** Skips each object whose deletion would take a staying one with it, and the dependents of all that stays. */
+function spare(deletions: readonly Candidate[], staying: readonly Candidate[]): void {
+  const ownership = new Ownership(deletions);
+  const byPath = new Map(deletions.map((one) => [pathOf(one.name), one]));
   const needed = new Set(staying);
   for (const one of needed) {
     const homes = homesOf(one.name).flatMap((home) => byPath.get(home) ?? []);

@@ -62,13 +62,13 @@ t.test("a lock that another holds is waited for, or not", async (t) => {
 t.test("a command whose lock is lost is ended, and the status says so", async (t) => {
   const file = join(dir, "lease");
   const script = `echo "$KVD_LEASE" > '${file}.part'; mv '${file}.part' '${file}'; exec sleep 60`;
-  const running = kvcli("lock", "doomed", "--", "sh", "-c", script);
+  const running = kvcli("lock", "brief", "--", "sh", "-c", script);
   // Wait for the command itself: a client that loses its lease before it has the lock just queues again.
   const lease = await until("the command runs", async () =>
     existsSync(file) ? readFileSync(file, "utf8") : undefined,
   );
   await client.revokeLease(Number(lease));
-  t.match(await running, { status: 10, stderr: /the lock doomed was lost: / });
+  t.match(await running, { status: 10, stderr: /the lock brief was lost: / });
 });
 
 t.test("changes depend on a lock by --fence", async (t) => {

@@ -220,7 +220,7 @@ t.test("a group releases no shards before its range deletes are finished", async
   t.same(
     salvaged.rows.filter(({ record }) => record !== undefined),
     [],
-    "a survivor passes no doomed key on",
+    "a survivor passes no covered key on",
   );
   home.apply(batch(1));
   t.equal(home.machine.keyCount, 0);

@@ -1,7 +1,9 @@
 import t, { type Test } from "tap";
 import { Watch } from "../../../../src/client/watches/watch.ts";
-import { offsetOf } from "../../../../src/client/watches/watch-cursor.ts";
+import { offsetOf, parseCursor } from "../../../../src/client/watches/watch-cursor.ts";
+import type { WatchSource } from "../../../../src/client/watches/watch-poll.ts";
 import { compacted, type Failure, failure, KvdError } from "../../../../src/core/base/errors.ts";
+import { type GroupId, ROOT_GROUP, slot } from "../../../../src/core/base/ids.ts";
 import { pause } from "../../../../src/core/calls/pause.ts";
 import { EMPTY_MAP } from "../../../../src/core/kv/shards/map.ts";
 import { ALL_SHARDS } from "../../../../src/core/kv/shards/shard.ts";
@@ -116,15 +118,24 @@ t.test("a poll delivers a revision of several pages, however short its wait", as
 /** Polls `t` to `v` from revision 10, where `u` has been sharded since. `answer` stands in for the groups. */
 function pollGroups(t: Test, wait: string, answer: (keys: string, request: WatchRequest) => Page) {
   const { ask, client, world } = simulatedGateway(t);
-  const move = { prefix: bytes("u"), shards: ALL_SHARDS, from: 0, to: 1, releasedAt: 20, adoptedAt: 21 };
+  const move = {
+    prefix: bytes("u"),
+    shards: ALL_SHARDS,
+    from: ROOT_GROUP,
+    to: 1 as GroupId,
+    epoch: 1,
+    releasedAt: 20,
+    adoptedAt: 21,
+  };
   const poll = async (_target: unknown, request: WatchRequest) => {
     const page = answer(Buffer.concat([request.start, request.end!]).toString(), request);
     await pause(world, page.afterMs);
     if (page.failure) throw new KvdError(page.failure);
     const events = (page.keys ?? []).map((key) => ({ key: bytes(key), revision: 10, previousRevision: 9 }));
-    return { body: { events, next: page.skip ? 10 : 11, skip: page.skip ?? 0 } };
+    const body = { kind: "events", events, next: page.skip ? 10 : 11, skip: page.skip ?? 0 };
+    return { id: 0, applied: slot(0), revision: 10, leader: undefined, servedBy: "n1", body };
   };
-  const source = { map: { ...EMPTY_MAP, past: [move] }, timers: world, ask: poll } as never;
+  const source = { map: { ...EMPTY_MAP, past: [move] }, timers: world, ask: poll as WatchSource["ask"] };
   const keys = { start: bytes("t"), end: bytes("v") };
   const plan = { ...keys, cursor: { marks: [{ ...keys, from: 10 }] }, previous: false, progress: true };
   client.onBehalfOf = () => client;
@@ -149,7 +160,7 @@ t.test("a poll that outgrows its response returns what it has, even within a rev
 });
 
 t.test("a poll with changes outlasts the outage of another group, but not a loss of changes", async (t) => {
-  const answered = { status: 200, json: { events: [{ key: "t1" }], cursor: /_75.75.sg-a$/ } };
+  const answered = { status: 200, json: { events: [{ key: "t1" }] } };
   for (const [reason, afterMs, keys, expected] of [
     [DOWN, 500, ["t1"], answered],
     [DOWN, 10, ["t1"], answered],
@@ -162,6 +173,10 @@ t.test("a poll with changes outlasts the outage of another group, but not a loss
       return from === 10 ? { afterMs: 0, keys } : { afterMs: waitMs };
     });
     t.match(answer, expected, `${reason.code} after ${afterMs} ms, with ${keys.length} changes`);
+    if (expected !== answered) continue;
+    const { cursor } = answer.json as { cursor: string };
+    const { marks } = parseCursor(cursor, { start: bytes("t"), end: bytes("v") });
+    t.match(marks.at(-1), { start: bytes("u"), from: 10 }, "the failed group resumes where it was");
   }
 });
 

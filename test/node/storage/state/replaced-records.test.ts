@@ -99,22 +99,19 @@ t.test("a low disk keeps no values for the later steps of a range delete that is
   }
 });
 
-t.test(
-  "a low disk keeps the value of another key that a lease removes together with a doomed one",
-  async (t) => {
-    const { path, storage, state, write } = await setUp(t, undefined, CLUSTER_LATEST);
-    const leased = (key: string) =>
-      ({ ...put(0, 500), key: text(key), lifetime: { kind: "lease", leaseId: 7 } }) as const;
-    await write({ kind: "lease-grant", leaseId: 7, ttlMs: 100_000 });
-    await write(...KEYS.map((key) => put(key, 500)), leased("k99"), leased("other"));
-    await write(clearPrefix("k", 20), { kind: "lease-revoke", leaseId: 7 });
-    state.setReserve?.(reserveAbove(path));
-    await write({ kind: "compact", revision: (state.tombstone(text("other")) ?? 0) - 1 });
-    t.equal(state.tombstone(text("k99")), state.tombstone(text("other")));
-    t.equal([...state.replaced(text("other"))].length, 1);
-    await storage.close();
-  },
-);
+t.test("a low disk keeps the value of a key whose lease also removes a key of a range delete", async (t) => {
+  const { path, storage, state, write } = await setUp(t, undefined, CLUSTER_LATEST);
+  const leased = (key: string) =>
+    ({ ...put(0, 500), key: text(key), lifetime: { kind: "lease", leaseId: 7 } }) as const;
+  await write({ kind: "lease-grant", leaseId: 7, ttlMs: 100_000 });
+  await write(...KEYS.map((key) => put(key, 500)), leased("k99"), leased("other"));
+  await write(clearPrefix("k", 20), { kind: "lease-revoke", leaseId: 7 });
+  state.setReserve?.(reserveAbove(path));
+  await write({ kind: "compact", revision: (state.tombstone(text("other")) ?? 0) - 1 });
+  t.equal(state.tombstone(text("k99")), state.tombstone(text("other")));
+  t.equal([...state.replaced(text("other"))].length, 1);
+  await storage.close();
+});
 
 t.test(
   "a drop takes only what the oldest revision has replaced, and a read of that is refused",

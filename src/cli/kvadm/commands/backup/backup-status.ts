@@ -9,8 +9,7 @@ import { tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 
-const NONE =
-  "no backup is monitored: none has run yet, or all are retired\n";
+const NONE = "no backup is monitored: none has run yet, or all are retired\n";
 
 export const backupStatus: Command = {
   usage: "status",

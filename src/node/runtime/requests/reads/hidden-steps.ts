@@ -6,7 +6,7 @@ import { unreachable } from "../../../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
 import type { Clock } from "../../../../core/base/seams.ts";
 import { isOneKey, keyAccess } from "../../../../core/kv/access/key-access.ts";
-import { isDoomed, meetsClearing } from "../../../../core/kv/clearings.ts";
+import { isCovered, meetsClearing } from "../../../../core/kv/clearings.ts";
 import type { KeyInterval } from "../../../../core/kv/key-record.ts";
 import type { State } from "../../state/state.ts";
 import { revisionAt } from "./time-reads.ts";
@@ -23,7 +23,7 @@ export function awaitsSteps(request: ReadRequest, store: Store, clock: Pick<Cloc
   return keysShown(request).some((interval) => {
     if (!isOneKey(interval)) return meetsClearing(begun, interval);
     const head = reader.head(interval.start);
-    return head !== undefined && isDoomed(begun, interval.start, head);
+    return head !== undefined && isCovered(begun, interval.start, head);
   });
 }
 

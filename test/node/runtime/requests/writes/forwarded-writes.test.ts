@@ -235,9 +235,9 @@ t.test("a read asks again if the leader dies with the slots below its index", as
 t.test("a former leader does not count its own old entries with its successor's vote", async (t) => {
   const world = await distantCluster();
   const { cluster, leader: former, follower, other, ended } = world;
-  const doomed = await connected(world, former);
+  const stranded = await connected(world, former);
   for (const member of [follower, other]) loseAccepts(member, former);
-  await proposeInVain(world, doomed);
+  await proposeInVain(world, stranded);
   former.lostMessage = "promise";
   await ended(world.client.operator.stand(other.address));
   const writer = await connected(world, follower);
