@@ -1,6 +1,7 @@
 // These are functions rather than methods, so that replies remain plain, comparable and serializable objects.
 
 import { parseExactJson, stringifyExactJson } from "../core/base/text/exact-json.ts";
+import { utf8Text } from "../core/base/text/utf8.ts";
 import { misuse } from "./arguments/misuse.ts";
 
 /** A key or value, or anything that has a value: a record, an item of a range, a put, a lock's holder. */
@@ -16,19 +17,15 @@ export type MaybeWithValue =
   | { readonly revision: number; readonly record?: { readonly value: Uint8Array } | undefined }
   | undefined;
 
-const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-
 /** The bytes or the value as text; undefined if there is no value. Throws `bad_request` unless they are UTF-8. */
 export function text(source: WithValue): string;
 export function text(source: MaybeWithValue): string | undefined;
 export function text(source: MaybeWithValue): string | undefined {
   const bytes = bytesIn(source);
-  try {
-    return bytes && decoder.decode(bytes);
-  } catch {
-    // biome-ignore lint/style/useErrorCause: the decoder's error says nothing more.
-    throw misuse(`${nameOf(source)} is not valid UTF-8; use its bytes`);
-  }
+  if (bytes === undefined) return undefined;
+  const decoded = utf8Text(bytes);
+  if (decoded === undefined) throw misuse(`${nameOf(source)} is not valid UTF-8; use its bytes`);
+  return decoded;
 }
 
 /**

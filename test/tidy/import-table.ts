@@ -119,8 +119,9 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   "http-api": {
     layers: ["http", "access", "monitoring", "simple", "v1"],
     parts: ["base", "certificates", "kv", "health", "admission", "client"],
-    // The format of a token, and the keys derived from it; the types of the console's answers; a socket option.
+    // Bytes in JSON; the format of a token, and the keys derived from it; the types of the console's answers; a socket option.
     files: [
+      "src/system/text/key-text.ts",
       "src/system/io/principal-token.ts",
       "src/system/io/kernel/reset-on-close.ts",
       "src/gateway/console/reports.ts",

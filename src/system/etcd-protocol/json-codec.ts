@@ -1,4 +1,5 @@
 import { unreachable } from "../../core/base/assert.ts";
+import { isBase64 } from "../../core/base/text/base64.ts";
 import {
   choiceOf,
   DEPTH_MAX,
@@ -126,7 +127,7 @@ function scalarOf(field: Exclude<MessageField, { kind: "message" }>, given: unkn
       if (typeof given === "string") return given;
       break;
     case "bytes":
-      if (typeof given === "string" && isBase64(given)) return Buffer.from(given, "base64");
+      if (typeof given === "string" && isBytes(given)) return Buffer.from(given, "base64");
       break;
     case "number":
     case "bigint": {
@@ -140,10 +141,10 @@ function scalarOf(field: Exclude<MessageField, { kind: "message" }>, given: unkn
   throw unfit(field.wireName, NEEDED[field.kind]);
 }
 
-/** Node's decoder skips invalid characters, so a key in plain text would silently become another key. */
-function isBase64(text: string): boolean {
+/** As in etcd, either alphabet and line breaks are allowed, but the padding is required. */
+function isBytes(text: string): boolean {
   const joined = text.replaceAll(/[\r\n]/g, "");
-  return joined.length % 4 === 0 && /^[\w+/-]*={0,2}$/.test(joined);
+  return joined.length % 4 === 0 && isBase64(joined, "lenient");
 }
 
 /** Accepts a number or a string. As in etcd, a fraction or exponent is allowed if the value is an integer. */

@@ -1,6 +1,8 @@
 import { fromHex } from "../../core/base/bytes.ts";
 import { usageError } from "../../core/base/program-error.ts";
-import { bytesOfWord, textOf } from "./word-bytes.ts";
+import { isBase64 } from "../../core/base/text/base64.ts";
+import { unescapedBytes } from "../../core/base/text/escaped-text.ts";
+import { utf8Text } from "../../core/base/text/utf8.ts";
 
 /** Key input encodings: literal text, `\xHH` escapes, hexadecimal or base64. */
 export const KEY_ENCODINGS = ["utf8", "escaped", "hex", "base64"] as const;
@@ -11,7 +13,7 @@ export function parseKey(text: string, encoding: KeyEncoding): Uint8Array {
   switch (encoding) {
     case "utf8":
       refuseReplaced(text, "enter its bytes as \\xHH with -k escaped");
-      return bytesOfWord(text);
+      return unescapedBytes(text);
     case "escaped":
       refuseReplaced(text, "enter its bytes as \\xHH");
       return unescapeText(text);
@@ -21,7 +23,7 @@ export function parseKey(text: string, encoding: KeyEncoding): Uint8Array {
       return bytes;
     }
     case "base64": {
-      if (!/^[A-Za-z0-9+/_-]*={0,2}$/.test(text)) throw usageError(`'${text}' is not valid base64`);
+      if (!isBase64(text, "lenient")) throw usageError(`'${text}' is not valid base64`);
       return Buffer.from(text, "base64");
     }
   }
@@ -40,7 +42,7 @@ function unescapeText(text: string): Uint8Array {
   const pattern = /\\x([0-9a-fA-F]{2})|\\(.)|([^\\]+)|(\\)/gsu;
   for (const match of text.matchAll(pattern)) {
     if (match[1] !== undefined) parts.push(Buffer.from(match[1], "hex"));
-    else if (match[3] !== undefined) parts.push(bytesOfWord(match[3]));
+    else if (match[3] !== undefined) parts.push(unescapedBytes(match[3]));
     else parts.push(Buffer.from(simpleEscape(match[2], text)));
   }
   return Buffer.concat(parts);
@@ -56,7 +58,7 @@ function simpleEscape(letter: string | undefined, text: string): string {
 
 /** Formats a key on one line with unprintable bytes escaped. The `escaped` encoding reads it back. */
 export function showKey(bytes: Uint8Array): string {
-  const text = textOf(bytes);
+  const text = utf8Text(bytes);
   const isPrintable = text !== undefined && !/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\\]/u.test(text);
   if (isPrintable) return text;
   let shown = "";
@@ -75,6 +77,6 @@ export function printable(text: string): string {
 
 /** `{name: text}` for valid UTF-8, otherwise `{name_b64: base64}`. */
 export function jsonBytes(name: string, bytes: Uint8Array): Readonly<Record<string, string>> {
-  const text = textOf(bytes);
+  const text = utf8Text(bytes);
   return text === undefined ? { [`${name}_b64`]: Buffer.from(bytes).toString("base64") } : { [name]: text };
 }

@@ -3,8 +3,8 @@ import { formatRevisions } from "../../../client/past/revisions.ts";
 import type { Difference } from "../../../client/replies.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
+import { utf8Text } from "../../../core/base/text/utf8.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
-import { textOf } from "../../../system/text/word-bytes.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { printForPeople, printResult, tableText } from "../../shared/program/output.ts";
@@ -147,7 +147,7 @@ function adviceOf(run: Run, prefix: Uint8Array, { to }: Diff, largestFirst: read
   );
   if (deleted === undefined) return "";
   // Just before its first key was deleted, a namespace was already terminating, so Kubernetes would delete it again.
-  if (textOf(deleted.sample.key)?.startsWith("/registry/"))
+  if (utf8Text(deleted.sample.key)?.startsWith("/registry/"))
     return {
       note: "kvcli: to restore Kubernetes objects: kvcli kube restore KIND/NAME; kvcli kube changes lists them\n",
     };

@@ -2,10 +2,10 @@ import type { Modification } from "../../../client/arguments/operations.ts";
 import { withStoredValue } from "../../../client/stored-value.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { usageError } from "../../../core/base/program-error.ts";
+import { utf8Text } from "../../../core/base/text/utf8.ts";
 import { parseDecimal } from "../../../core/kv/arguments/decimal.ts";
 import { textIn } from "../../../system/files/text-file.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
-import { textOf } from "../../../system/text/word-bytes.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { formatOf } from "../../shared/program/output.ts";
 import type { OutputFormat, Result } from "../../shared/program/result.ts";
@@ -186,7 +186,7 @@ async function runModify(run: Run, modification: Modification, byDefault: Output
     ],
     value:
       modification.op === "incr"
-        ? `${textOf(reply.value ?? EMPTY_BYTES)}\n`
+        ? `${utf8Text(reply.value ?? EMPTY_BYTES)}\n`
         : valueText(run, reply.value ?? EMPTY_BYTES),
     byDefault,
   };

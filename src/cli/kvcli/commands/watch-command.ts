@@ -3,11 +3,11 @@ import type { Readable } from "node:stream";
 import type { PutChange, WatchEvent } from "../../../client/replies.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { Timer } from "../../../core/base/seams.ts";
+import { utf8Text } from "../../../core/base/text/utf8.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { inheritingNohup } from "../../../system/processes/nohup.ts";
 import { onSignals } from "../../../system/processes/signals.ts";
 import { refuseReplaced } from "../../../system/text/key-text.ts";
-import { textOf } from "../../../system/text/word-bytes.ts";
 import type { Run } from "../../shared/program/command.ts";
 import type { Terminal } from "../../shared/terminal/terminal.ts";
 import { jobEnvironment } from "./job-environment.ts";
@@ -106,7 +106,7 @@ function handOver(output: Readable, descriptor: number): void {
 
 /** `KVD_KEY` is omitted if an environment variable cannot hold the key. */
 function changeVariables(change: CommandInput): Readonly<Record<string, string | undefined>> {
-  const key = textOf(change.key);
+  const key = utf8Text(change.key);
   return {
     KVD_EVENT: change.kind,
     KVD_REVISION: `${change.revision}`,

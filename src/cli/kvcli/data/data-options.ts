@@ -14,6 +14,7 @@ import { KvdError } from "../../../core/base/errors.ts";
 import { TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { choiceOf } from "../../../core/base/text/choice.ts";
+import { unescapedBytes } from "../../../core/base/text/escaped-text.ts";
 import { parseRequestId } from "../../../core/calls/request-id.ts";
 import { invalidKeyReason } from "../../../core/kv/arguments/invalid-reasons.ts";
 import { type LeaseIds, parseLeaseId } from "../../../core/kv/lease-id.ts";
@@ -21,7 +22,6 @@ import { type InputKind, readBytes, readInput } from "../../../system/files/text
 import { isRegularFile } from "../../../system/io/private-file.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import { refuseReplaced, showKey } from "../../../system/text/key-text.ts";
-import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import type { Arguments, Run } from "../../shared/program/command.ts";
 import type { Json } from "../../shared/program/result.ts";
 import { keyBoundOf } from "../../shared/syntax/key-options.ts";
@@ -276,7 +276,7 @@ const VALUE: InputKind = { name: "a value", bytesMax: VALUE_BYTES_MAX, reason: "
 export async function readValue(run: Run, text: string): Promise<Uint8Array> {
   if (run.args.flag("literal") || !/^(?:-$|@)/.test(text)) {
     refuseReplaced(text, "pass such a value as @FILE, or as - on stdin");
-    return bytesOfWord(text);
+    return unescapedBytes(text);
   }
   const path = text === "-" ? undefined : text.slice(1);
   const value = await (path === undefined ? readInput(run.terminal, VALUE) : readBytes(path, VALUE));

@@ -1,6 +1,6 @@
+import { unescapedBytes } from "../../../core/base/text/escaped-text.ts";
 import { wholeNumberOf } from "../../../core/base/text/whole-number.ts";
 import { type LeaseIds, parseLeaseId } from "../../../core/kv/lease-id.ts";
-import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import { jsonEnd } from "../../shared/words/words.ts";
 
 const ESCAPES: Readonly<Record<string, number>> = { n: 10, r: 13, t: 9, "\\": 92, '"': 34 };
@@ -124,7 +124,7 @@ export class ScriptReader {
       this.#at++;
     }
     if (this.#at === start) throw this.error("expected a word");
-    return bytesOfWord(this.#text.slice(start, this.#at));
+    return unescapedBytes(this.#text.slice(start, this.#at));
   }
 
   error(message: string): Error {
@@ -139,7 +139,7 @@ export class ScriptReader {
       this.#at += character.length;
       if (character === quote) return Buffer.concat(parts);
       if (character === "\\" && quote === '"') parts.push(this.#escape());
-      else parts.push(bytesOfWord(character));
+      else parts.push(unescapedBytes(character));
     }
     throw this.error(`a ${quote} is missing`);
   }

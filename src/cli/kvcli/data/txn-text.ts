@@ -4,9 +4,9 @@ import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { TTL_MS_MAX, TTL_MS_MIN, TXN_DEPTH_MAX } from "../../../core/base/limits.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { durationMs } from "../../../core/base/text/duration.ts";
+import { utf8Text } from "../../../core/base/text/utf8.ts";
 import { parseDecimal } from "../../../core/kv/arguments/decimal.ts";
 import type { Relation } from "../../../core/kv/arguments/operation-parts.ts";
-import { textOf } from "../../../system/text/word-bytes.ts";
 import { numberIn, RELATIONS } from "./condition.ts";
 import { emptyBoundMistake } from "./data-options.ts";
 import { ScriptReader } from "./script-reader.ts";
@@ -216,7 +216,7 @@ function rangeOf(reader: ScriptReader): TxnDo {
 /** The increment; 1 by default. */
 function addendOf(reader: ScriptReader, contentOf: ContentOf): bigint {
   if (isAtStepEnd(reader) || reader.isAtOption) return 1n;
-  const text = textOf(valueAt(reader, contentOf, () => reader.takeWord())) ?? "";
+  const text = utf8Text(valueAt(reader, contentOf, () => reader.takeWord())) ?? "";
   const number = parseDecimal(Buffer.from(text.trim()));
   if (number === undefined) throw reader.error(`'${text.trim()}' is not a 64-bit integer`);
   return number;
@@ -225,7 +225,7 @@ function addendOf(reader: ScriptReader, contentOf: ContentOf): bigint {
 function valueAt(reader: ScriptReader, contentOf: ContentOf, take: () => Uint8Array): Uint8Array {
   const isBare = reader.isAtSource;
   const word = take();
-  return (isBare ? contentOf(textOf(word) ?? "") : undefined) ?? word;
+  return (isBare ? contentOf(utf8Text(word) ?? "") : undefined) ?? word;
 }
 
 /** The next word. Refuses an unquoted option, which would otherwise be stored in place of a missing argument. */
@@ -247,7 +247,7 @@ function lifetimeOf(reader: ScriptReader): LifetimeOptions {
 
 function newTtlOf(reader: ScriptReader): { readonly ttlMs?: number } {
   if (!reader.takeFlag("--ttl")) return {};
-  const text = textOf(reader.takeArgument("a time like 30s"));
+  const text = utf8Text(reader.takeArgument("a time like 30s"));
   const ttlMs = durationMs(text ?? "") ?? 0;
   if (ttlMs < TTL_MS_MIN || ttlMs > TTL_MS_MAX)
     throw reader.error(

@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import type { Difference } from "../../../client/replies.ts";
+import { utf8Text } from "../../../core/base/text/utf8.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { difference } from "../../../gateway/console/difference.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import { shortened } from "../../../system/text/shortened.ts";
-import { textOf } from "../../../system/text/word-bytes.ts";
 import type { Json } from "../../shared/program/result.ts";
 import { stampFields, stampWords } from "../data/change-lines.ts";
 
@@ -60,7 +60,7 @@ function finalNewlineNotes(before: KeyRecord | undefined, after: KeyRecord | und
 
 function isLargeBinary(record: KeyRecord | undefined): boolean {
   if (record === undefined || record.value.length <= BINARY_BYTES_MAX) return false;
-  return record.value.includes(0) || textOf(record.value) === undefined;
+  return record.value.includes(0) || utf8Text(record.value) === undefined;
 }
 
 function digestOf({ value }: KeyRecord): string {

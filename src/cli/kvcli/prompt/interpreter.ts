@@ -1,9 +1,9 @@
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { durationMs } from "../../../core/base/text/duration.ts";
+import { unescapedBytes } from "../../../core/base/text/escaped-text.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import { showKey } from "../../../system/text/key-text.ts";
-import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import { reportError } from "../../shared/program/error-report.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
@@ -132,7 +132,7 @@ export class Interpreter {
     const [wanted] = words;
     if (wanted === undefined || words.length > 1)
       throw usageError("expect takes one value; quote it if it has spaces");
-    const value = Buffer.from(bytesOfWord(wanted));
+    const value = Buffer.from(unescapedBytes(wanted));
     const printed = this.#options.terminal.captured;
     const forms = [value, Buffer.concat([value, Buffer.from("\n")]), Buffer.from(`${quoteBytes(value)}\n`)];
     if (printed !== undefined && forms.some((form) => form.equals(printed))) return;

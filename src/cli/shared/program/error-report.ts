@@ -2,10 +2,10 @@ import { diskFaultOf } from "../../../core/base/disk-fault.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { machineLimitOf } from "../../../core/base/machine-limit.ts";
 import { ProgramError, READ_AGAIN, reasonOf } from "../../../core/base/program-error.ts";
+import { unescapedBytes } from "../../../core/base/text/escaped-text.ts";
 import { isJournalStream } from "../../../system/processes/journal.ts";
 import { withoutSecrets } from "../../../system/text/connection-string.ts";
 import { printable } from "../../../system/text/key-text.ts";
-import { bytesOfWord } from "../../../system/text/word-bytes.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { quoteBytes } from "../words/words.ts";
 import { type Command, type CommandTree, calledBy } from "./command.ts";
@@ -126,7 +126,7 @@ export function withOptions(
 
 /** One word of a suggested command line. */
 export function quoteWord(word: string): string {
-  return /\p{C}/u.test(word) ? quoteBytes(bytesOfWord(word)) : quoteForShell(word);
+  return /\p{C}/u.test(word) ? quoteBytes(unescapedBytes(word)) : quoteForShell(word);
 }
 
 /** One word that a POSIX shell evaluates to exactly this text. */

@@ -1,4 +1,4 @@
-import { bytesOfWord } from "../../../system/text/word-bytes.ts";
+import { unescapedBytes } from "../../../core/base/text/escaped-text.ts";
 import type { Command, CommandTree } from "../program/command.ts";
 import { nameOf } from "../program/command.ts";
 import { choicesOf, type Known, knownArgument, knownOption } from "../program/completion.ts";
@@ -67,5 +67,5 @@ function argumentName(command: Command, index: number): string | undefined {
 
 async function knownWords(known: Known, word: string, source: WordSource): Promise<readonly string[]> {
   if (known === "nodes") return source.nodes();
-  return (await source.keys(bytesOfWord(word))).map(escapeBare);
+  return (await source.keys(unescapedBytes(word))).map(escapeBare);
 }

@@ -1,4 +1,4 @@
-import { bytesOfWord } from "../../../system/text/word-bytes.ts";
+import { unescapedBytes } from "../../../core/base/text/escaped-text.ts";
 import type { Command, CommandTree, Run } from "../program/command.ts";
 import { Arguments } from "../program/command.ts";
 import { completionScript, SHELLS } from "../program/completion.ts";
@@ -41,8 +41,8 @@ export function completionCommand(program: CommandTree): Command {
 
 async function printWords(program: CommandTree, run: Run): Promise<void> {
   const words = run.args.texts("words");
-  const before = words.slice(0, -1).map((word) => quoteBytes(bytesOfWord(word)));
-  const line = [...before, escapeBare(bytesOfWord(words.at(-1) ?? ""))].join(" ");
+  const before = words.slice(0, -1).map((word) => quoteBytes(unescapedBytes(word)));
+  const line = [...before, escapeBare(unescapedBytes(words.at(-1) ?? ""))].join(" ");
   const terminal = new CapturedTerminal(run.terminal, {
     environment: {},
     isInputTaken: true,

@@ -1,9 +1,9 @@
 import { usageError } from "../../../core/base/program-error.ts";
-import { bytesOfWord, wordOfByte, wordOfBytes } from "../../../system/text/word-bytes.ts";
+import { escapedByte, escapedText, unescapedBytes } from "../../../core/base/text/escaped-text.ts";
 
 /** One word of a line, with its position and quoting. */
 export interface Token {
-  /** The unquoted word; `bytesOfWord` gives its bytes. */
+  /** The unquoted word; `unescapedBytes` gives its bytes. */
   readonly word: string;
   /** A half-open range of character offsets. */
   readonly start: number;
@@ -97,7 +97,7 @@ interface Escape {
 
 function escapeAt(line: string, at: number): Escape {
   const hex = /^x([0-9a-fA-F]{2})/.exec(line.slice(at + 1, at + 4))?.[1];
-  if (hex !== undefined) return { text: wordOfByte(Number.parseInt(hex, 16)), length: 4 };
+  if (hex !== undefined) return { text: escapedByte(Number.parseInt(hex, 16)), length: 4 };
   const character = String.fromCodePoint(line.codePointAt(at + 1) ?? 0);
   const simple = ESCAPES[character];
   if (simple !== undefined) return { text: simple, length: 2 };
@@ -113,12 +113,12 @@ function isBlank(character: string | undefined): boolean {
 
 /** Double-quotes and escapes bytes so that `wordsOf` reads them back. */
 export function quoteBytes(bytes: Uint8Array): string {
-  return `"${wordOfBytes(bytes).replace(/[\p{C}\p{Zl}\p{Zp}"\\]/gu, escapeOf)}"`;
+  return `"${escapedText(bytes).replace(/[\p{C}\p{Zl}\p{Zp}"\\]/gu, escapeOf)}"`;
 }
 
 /** Like `quoteBytes`, but escapes instead of quoting, so that a typed prefix stays a prefix for completion. */
 export function escapeBare(bytes: Uint8Array): string {
-  return wordOfBytes(bytes)
+  return escapedText(bytes)
     .replace(/[\p{C}\p{Z}"'\\]/gu, escapeOf)
     .replace(/^#/, "\\#");
 }
@@ -127,7 +127,7 @@ function escapeOf(character: string): string {
   if (/^["'\\ ]$/.test(character)) return `\\${character}`;
   const letter = Object.keys(ESCAPES).find((name) => ESCAPES[name] === character);
   if (letter !== undefined) return `\\${letter}`;
-  return [...bytesOfWord(character)].map((byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("");
+  return [...unescapedBytes(character)].map((byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("");
 }
 
 /**

@@ -1,3 +1,4 @@
+import { utf8Text } from "../../base/text/utf8.ts";
 import { type MustPause, NEVER, type Pausable, runToEnd } from "../pausable.ts";
 import * as grammar from "./json-grammar.ts";
 
@@ -39,8 +40,6 @@ const COLON = 0x3a;
 const OPEN_ARRAY = 0x5b;
 const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
-
-const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** Tokenizes a JSON document, or returns the syntax error. */
 export function* readJson(
@@ -91,14 +90,6 @@ function isJson(bytes: Uint8Array): boolean {
 function stateInside(isObject: boolean, depth: number): number {
   if (isObject) return grammar.BEFORE_FIRST_NAME;
   return depth > DEPTH_MAX ? grammar.IN_DEEPEST_ARRAY : grammar.BEFORE_FIRST_ITEM;
-}
-
-function utf8Text(bytes: Uint8Array): string | undefined {
-  try {
-    return decoder.decode(bytes);
-  } catch {
-    return undefined;
-  }
 }
 
 /**

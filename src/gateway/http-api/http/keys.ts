@@ -4,8 +4,8 @@ import { keyAfter, prefixEnd } from "../../../core/base/bytes.ts";
 import { KEY_BYTES_MAX, TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { KeyAccess } from "../../../core/kv/access/key-access.ts";
 import type { KeyInterval, KeyRecord } from "../../../core/kv/key-record.ts";
+import { jsonBytes } from "../../../system/text/key-text.ts";
 import { badRequest, tooLarge } from "./http-error.ts";
-import { octetsField } from "./octets.ts";
 import type { Fields } from "./parameters.ts";
 
 type RangeItem = RangePage["items"][number];
@@ -91,7 +91,7 @@ export function newTtlField(fields: Pick<Lifetimes, "duration">): { readonly ttl
 
 /** The JSON representation of a record. */
 export function itemOf(key: Uint8Array, record: KeyRecord): Readonly<Record<string, unknown>> {
-  return { ...octetsField("key", key), ...octetsField("value", record.value), ...headOf(record) };
+  return { ...jsonBytes("key", key), ...jsonBytes("value", record.value), ...headOf(record) };
 }
 
 /** The previous record of a change. */
@@ -104,7 +104,7 @@ export function listedItem(
   { key, record, timeLeftMs }: RangeItem,
   keysOnly: boolean,
 ): Readonly<Record<string, unknown>> {
-  const item = keysOnly ? { ...octetsField("key", key), ...headOf(record) } : itemOf(key, record);
+  const item = keysOnly ? { ...jsonBytes("key", key), ...headOf(record) } : itemOf(key, record);
   return { ...item, ttl_ms: timeLeftMs ?? null };
 }
 

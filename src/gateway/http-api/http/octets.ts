@@ -1,24 +1,9 @@
+import { isBase64 } from "../../../core/base/text/base64.ts";
+import { utf8Text } from "../../../core/base/text/utf8.ts";
 import { badRequest } from "./http-error.ts";
 
-const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const encoder = new TextEncoder();
 const LONE_SURROGATE = /\p{Surrogate}/u;
-const BASE64 = /^[A-Za-z0-9+/_-]*={0,2}$/;
-
-/** The bytes as text, or undefined when they are not UTF-8. */
-export function utf8Text(bytes: Uint8Array): string | undefined {
-  try {
-    return decoder.decode(bytes);
-  } catch {
-    return undefined;
-  }
-}
-
-/** `name` with the bytes as text, or `name_b64` when they are not UTF-8. */
-export function octetsField(name: string, bytes: Uint8Array): Readonly<Record<string, string>> {
-  const text = utf8Text(bytes);
-  return text === undefined ? { [`${name}_b64`]: base64Text(bytes) } : { [name]: text };
-}
 
 export function base64Text(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("base64");
@@ -26,16 +11,8 @@ export function base64Text(bytes: Uint8Array): string {
 
 /** Decodes base64 or base64url, padded or not. Throws a 400 that names `where`. */
 export function base64Octets(text: string, where: string): Uint8Array {
-  const bytes = Buffer.from(text, "base64");
-  const digits = text.length - (text.endsWith("==") ? 2 : text.endsWith("=") ? 1 : 0);
-  // Only a final partial group can have leftover digits or bits.
-  const last = text
-    .slice(digits - (digits % 4), digits)
-    .replaceAll("+", "-")
-    .replaceAll("/", "_");
-  if (!BASE64.test(text) || Buffer.from(last, "base64").toString("base64url") !== last)
-    throw badRequest(`${where} is not valid base64`);
-  return new Uint8Array(bytes);
+  if (!isBase64(text, "lenient")) throw badRequest(`${where} is not valid base64`);
+  return new Uint8Array(Buffer.from(text, "base64"));
 }
 
 /** Encodes a JSON string as UTF-8. Throws a 400 that names `where` when that is impossible. */

@@ -2,11 +2,12 @@ import { choiceOf } from "../../../core/base/text/choice.ts";
 import { DURATION_FORMS, durationMs } from "../../../core/base/text/duration.ts";
 import { nearestName } from "../../../core/base/text/nearest.ts";
 import { pointInTimeOf, TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
+import { utf8Text } from "../../../core/base/text/utf8.ts";
 import { wholeNumberOf } from "../../../core/base/text/whole-number.ts";
 import { YES_NO_FORMS, yesOrNo } from "../../../core/base/text/yes-no.ts";
 import { type LeaseIds, leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import { badRequest } from "./http-error.ts";
-import { base64Octets, percentDecoded, utf8Text } from "./octets.ts";
+import { base64Octets, percentDecoded } from "./octets.ts";
 
 const LEASE_ID_MAX = 2n ** 63n - 1n;
 /** Far more than any duration needs. A body could hold millions of parts such as `0s`. */

@@ -3,12 +3,13 @@ import { withStoredValue } from "../../../client/stored-value.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import { choiceOf } from "../../../core/base/text/choice.ts";
+import { utf8Text } from "../../../core/base/text/utf8.ts";
+import { jsonBytes } from "../../../system/text/key-text.ts";
 import { json, replayHeaders } from "../http/answer.ts";
 import { CHANGE_PARAMETERS, KEY } from "../http/common-parameters.ts";
 import { badRequest, refusal } from "../http/http-error.ts";
 import { JsonFields } from "../http/json-fields.ts";
 import { checkedKey, checkedValue, newTtlField, touchKey } from "../http/keys.ts";
-import { octetsField, utf8Text } from "../http/octets.ts";
 import type { Fields, Parameter } from "../http/parameters.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import { ANYTHING, COUNT, FLAG, jsonContent, object, octets, orNull, TEXT } from "../http/schemas.ts";
@@ -162,9 +163,9 @@ export async function modify(
   try {
     const reply = await client.modify(key, change, { ...how, ...lifetime, previous: true });
     const { previous, value, revision, changed, modRevision } = reply;
-    const old = previous === undefined ? { old: null } : octetsField("old", previous.value);
-    const made = value === undefined ? {} : octetsField("new", value);
-    const told = { ok: true, ...octetsField("key", key), ...old, ...made, changed, revision };
+    const old = previous === undefined ? { old: null } : jsonBytes("old", previous.value);
+    const made = value === undefined ? {} : jsonBytes("new", value);
+    const told = { ok: true, ...jsonBytes("key", key), ...old, ...made, changed, revision };
     return { value: json(told, reply), modRevision };
   } catch (error) {
     if (!(error instanceof KvdError) || error.failure.code !== "condition_failed")
@@ -174,7 +175,7 @@ export async function modify(
     const current =
       record === undefined
         ? { current: null, current_revision: 0 }
-        : { ...octetsField("current", record.value), current_revision: record.modRevision };
+        : { ...jsonBytes("current", record.value), current_revision: record.modRevision };
     const headers = replayHeaders(error.failure);
     const { conflict } = error.failure;
     const details = { ...current, ...(conflict === undefined ? {} : { conflict }) };

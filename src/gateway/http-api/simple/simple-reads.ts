@@ -2,13 +2,14 @@ import type { RangeOptions } from "../../../client/options.ts";
 import type { RangePage } from "../../../client/replies.ts";
 import { present } from "../../../core/base/assert.ts";
 import { hasCode } from "../../../core/base/errors.ts";
+import { utf8Text } from "../../../core/base/text/utf8.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
 import { headersOf, json } from "../http/answer.ts";
 import { KEY, PAST_PARAMETERS, pastOf, READ_PARAMETERS } from "../http/common-parameters.ts";
 import { notFound } from "../http/http-error.ts";
 import { JSON_MEDIA_TYPE, preferredType } from "../http/json-fields.ts";
 import { checkedKey, intervalField, intervalOptions, itemOf, touchKey } from "../http/keys.ts";
-import { base64Text, showOctets, utf8Text } from "../http/octets.ts";
+import { base64Text, showOctets } from "../http/octets.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import { BASE64, COUNT, FLAG, FULL_ITEM, jsonContent, list, object, TEXT } from "../http/schemas.ts";
 

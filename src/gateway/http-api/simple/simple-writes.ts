@@ -1,13 +1,14 @@
 import type { LifetimeOptions } from "../../../client/options.ts";
 import { SLOT_KEYS_MAX, TXN_BYTES_MAX, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import { type Json, parseJson } from "../../../core/kv/arguments/json-text.ts";
+import { jsonBytes } from "../../../system/text/key-text.ts";
 import { json } from "../http/answer.ts";
 import { FORM_TYPE } from "../http/body.ts";
 import { CHANGE_PARAMETERS, KEY, LIFETIME_PARAMETERS } from "../http/common-parameters.ts";
 import { badRequest } from "../http/http-error.ts";
 import { isString, JsonFields } from "../http/json-fields.ts";
 import { checkedKey, checkedValue, lifetimeField, touchKey } from "../http/keys.ts";
-import { octetsField, showOctets, textOctets } from "../http/octets.ts";
+import { showOctets, textOctets } from "../http/octets.ts";
 import { type Parameter, Parameters, pairsOf } from "../http/parameters.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
 import {
@@ -165,7 +166,7 @@ async function planSet(input: Input): Promise<Plan> {
     act: async ({ client, change }) => {
       const reply = await client.put(key, value, { ...change, ...lifetime });
       const { revision, createRevision, version } = reply;
-      const head = { ok: true, ...octetsField("key", key), revision };
+      const head = { ok: true, ...jsonBytes("key", key), revision };
       return json({ ...head, create_revision: createRevision, version }, reply);
     },
   };
@@ -232,7 +233,7 @@ async function planDelete(input: Input): Promise<Plan> {
     act: async ({ client, change }) => {
       const reply = await client.delete(key, change);
       const { deleted, revision } = reply;
-      return json({ ok: true, ...octetsField("key", key), deleted, revision }, reply);
+      return json({ ok: true, ...jsonBytes("key", key), deleted, revision }, reply);
     },
   };
 }

@@ -1,6 +1,6 @@
 import type { KeyChange, WatchEvent } from "../../../client/replies.ts";
+import { jsonBytes } from "../../../system/text/key-text.ts";
 import { headOf, previousItem } from "../http/keys.ts";
-import { octetsField } from "../http/octets.ts";
 import { COUNT, ITEM, object, octets, orNull, TEXT } from "../http/schemas.ts";
 
 /** When a change was made, and by whom. */
@@ -30,7 +30,7 @@ export type ChangeEvent = Exclude<WatchEvent, { readonly kind: "progress" }>;
 
 export function changeFields(change: KeyChange): Readonly<Record<string, unknown>> {
   const { kind, key, revision, previousRevision } = change;
-  const told = { kind, ...octetsField("key", key) };
+  const told = { kind, ...jsonBytes("key", key) };
   const position = { revision, previous_revision: previousRevision, ...stampFields(change) };
   if (change.kind === "delete")
     return {
@@ -39,7 +39,7 @@ export function changeFields(change: KeyChange): Readonly<Record<string, unknown
       ...(change.effective && { effective_revision: change.effective.revision }),
     };
   const { record } = change;
-  return { ...told, ...octetsField("value", record.value), ...headOf(record), ...position };
+  return { ...told, ...jsonBytes("value", record.value), ...headOf(record), ...position };
 }
 
 export function stampFields({

@@ -1,8 +1,8 @@
+import { jsonBytes } from "../../../system/text/key-text.ts";
 import { plainJson } from "../http/answer.ts";
 import { AT, atOf, keptInLinks, READ_PARAMETERS, readParametersOf } from "../http/common-parameters.ts";
 import { historyKey } from "../http/item-path.ts";
 import { touchKey } from "../http/keys.ts";
-import { octetsField } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, list, object, octets, orNull, TEXT } from "../http/schemas.ts";
 import { CHANGE, changeFields } from "./changes.ts";
@@ -75,7 +75,7 @@ function planHistory(input: Input): Plan {
         bytes += change.kind === "put" ? change.record.value.length : 0;
       }
       const next = more ? nextLink(input, limit, last) : null;
-      return plainJson({ ...octetsField("key", key), changes, count: changes.length, more, next });
+      return plainJson({ ...jsonBytes("key", key), changes, count: changes.length, more, next });
     },
   };
 }

@@ -1,4 +1,5 @@
 import { VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
+import { jsonBytes } from "../../../system/text/key-text.ts";
 import { headersOf, json, withHeaders } from "../http/answer.ts";
 import { CHANGE_PARAMETERS } from "../http/common-parameters.ts";
 import { refuseConditions, tagOf } from "../http/entity-tags.ts";
@@ -6,7 +7,7 @@ import { HttpError, notFound } from "../http/http-error.ts";
 import { itemKey } from "../http/item-path.ts";
 import { JsonFields } from "../http/json-fields.ts";
 import { newTtlField, touchKey } from "../http/keys.ts";
-import { octetsField, showOctets } from "../http/octets.ts";
+import { showOctets } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
 import { ANYTHING, COUNT, jsonContent, object, octets, TEXT } from "../http/schemas.ts";
 import {
@@ -87,7 +88,7 @@ function planTouch(key: Uint8Array, ttlMs: number): Plan {
     act: async ({ client, change }) => {
       const reply = await client.touch(key, ttlMs, change);
       if (!reply.touched) throw notFound(`key ${showOctets(key)} not found`, headersOf(reply));
-      return json({ ...octetsField("key", key), ttl_ms: ttlMs, revision: reply.revision }, reply);
+      return json({ ...jsonBytes("key", key), ttl_ms: ttlMs, revision: reply.revision }, reply);
     },
   };
 }

@@ -2,6 +2,7 @@ import type { LifetimeOptions } from "../../../client/options.ts";
 import type { Answered } from "../../../client/replies.ts";
 import { VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
+import { jsonBytes } from "../../../system/text/key-text.ts";
 import { headersOf, json, replayHeaders, withHeaders } from "../http/answer.ts";
 import { FORM_TYPE } from "../http/body.ts";
 import { CHANGE_PARAMETERS, LIFETIME_PARAMETERS } from "../http/common-parameters.ts";
@@ -9,7 +10,7 @@ import { changeCondition, type HeaderCondition, preconditionFailed, tagOf } from
 import { badRequest, notFound } from "../http/http-error.ts";
 import { itemKey } from "../http/item-path.ts";
 import { checkedValue, lifetimeField, previousItem, touchKey } from "../http/keys.ts";
-import { octetsField, showOctets } from "../http/octets.ts";
+import { showOctets } from "../http/octets.ts";
 import type { Parameter } from "../http/parameters.ts";
 import type { Context, Input, Plan, Route } from "../http/route.ts";
 import {
@@ -124,7 +125,7 @@ function planPut(input: Input): Plan {
       const { revision, createRevision, version } = stored;
       const before = previous ? { previous: previousItem(key, stored.previous) } : {};
       const head = {
-        ...octetsField("key", key),
+        ...jsonBytes("key", key),
         revision,
         create_revision: createRevision,
         version,
@@ -168,7 +169,7 @@ function planDelete(input: Input): Plan {
           ? preconditionFailed(absent, replayHeaders(reply))
           : notFound(absent, headersOf(reply));
       const before = previous ? { previous: previousItem(key, reply.previous) } : {};
-      return json({ ...octetsField("key", key), deleted, revision, ...before }, reply);
+      return json({ ...jsonBytes("key", key), deleted, revision, ...before }, reply);
     },
   };
 }

@@ -1,6 +1,7 @@
 import type { LeasesPage } from "../../../client/replies.ts";
 import { hasCode } from "../../../core/base/errors.ts";
 import { LEASES_PAGE_MAX, TTL_MS_MAX, TTL_MS_MIN } from "../../../core/base/limits.ts";
+import { utf8Text } from "../../../core/base/text/utf8.ts";
 import { parseLeaseId } from "../../../core/kv/lease-id.ts";
 import { json } from "../http/answer.ts";
 import {
@@ -11,7 +12,7 @@ import {
 } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
 import { JsonFields } from "../http/json-fields.ts";
-import { base64Text, utf8Text } from "../http/octets.ts";
+import { base64Text } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
 import { BASE64, COUNT, FLAG, jsonContent, LEASE_ID, list, object, orNull, TEXT } from "../http/schemas.ts";
 

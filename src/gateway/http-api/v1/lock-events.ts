@@ -1,6 +1,6 @@
 import type { Holder } from "../../../client/replies.ts";
+import { jsonBytes } from "../../../system/text/key-text.ts";
 import { eventStream, type ServerEvent } from "../http/event-stream.ts";
-import { octetsField } from "../http/octets.ts";
 import type { Answer, Context } from "../http/route.ts";
 import { endOnOutage } from "./watch-routes.ts";
 
@@ -11,8 +11,8 @@ export function seen(holder: Holder | undefined): Readonly<Record<string, unknow
     held: true,
     fencing_token: token,
     lease: leaseId,
-    ...octetsField("key", key),
-    ...octetsField("value", value),
+    ...jsonBytes("key", key),
+    ...jsonBytes("value", value),
   };
 }
 

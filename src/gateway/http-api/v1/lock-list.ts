@@ -2,9 +2,9 @@ import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { LEASES_REPLY_MAX } from "../../../core/base/limits.ts";
 import { keyText, textBytes } from "../../../core/kv/key-text.ts";
 import { lockOf } from "../../../core/kv/lock-key.ts";
+import { jsonBytes } from "../../../system/text/key-text.ts";
 import { json } from "../http/answer.ts";
 import { TIMEOUT } from "../http/common-parameters.ts";
-import { octetsField } from "../http/octets.ts";
 import type { Answer, Context, Route } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, list, object, octets, orNull } from "../http/schemas.ts";
 
@@ -54,7 +54,7 @@ async function listLocks({ client, timing }: Context): Promise<Answer> {
   const locks = found.flatMap(({ name, entries: [holder, ...waiters] }) => {
     if (holder === undefined) return [];
     const { leaseId: lease, createRevision, value } = holder.record;
-    const named = { ...octetsField("name", name), ...octetsField("value", value), lease };
+    const named = { ...jsonBytes("name", name), ...jsonBytes("value", value), lease };
     return {
       ...named,
       fencing_token: createRevision,

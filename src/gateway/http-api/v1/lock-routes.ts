@@ -1,6 +1,7 @@
 import { hasCode } from "../../../core/base/errors.ts";
 import { TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import { lockKey, queueKeys } from "../../../core/kv/lock-key.ts";
+import { jsonBytes } from "../../../system/text/key-text.ts";
 import { json, plainJson } from "../http/answer.ts";
 import { CHANGE_PARAMETERS, READ_PARAMETERS } from "../http/common-parameters.ts";
 import { fenceText } from "../http/fence-header.ts";
@@ -8,7 +9,6 @@ import { badRequest, HttpError, notFound } from "../http/http-error.ts";
 import { lockNameOf } from "../http/item-path.ts";
 import { JSON_MEDIA_TYPE, JsonFields, preferredType } from "../http/json-fields.ts";
 import { checkedValue } from "../http/keys.ts";
-import { octetsField } from "../http/octets.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, list, object, octets, orNull, TEXT } from "../http/schemas.ts";
 import { ENVELOPE_BYTES } from "../simple/simple-writes.ts";
@@ -179,8 +179,8 @@ function planGet({ remainder, headers }: Input): Plan {
       const { holder, waiters, revision, ...queue } = await client.lockHolder(name, read("linearizable"));
       const waiting = queue.waiting.map(({ key, leaseId, value }) => ({
         lease: leaseId,
-        ...octetsField("key", key),
-        ...octetsField("value", value),
+        ...jsonBytes("key", key),
+        ...jsonBytes("value", value),
       }));
       return answerWithoutNode({ ...seen(holder), waiters, waiting, revision }, revision);
     },
@@ -201,7 +201,7 @@ async function planClaim({ remainder, headers, body }: Input): Promise<Plan> {
     touches: [...touchesOf("read", name), ...touchesOf("write", name)],
     act: async (context) => {
       const { key, token, leaseId, revision } = await claim(context, { name, lockLease, value, waitMs });
-      const held = { fencing_token: token, ...octetsField("key", key), lease: leaseId };
+      const held = { fencing_token: token, ...jsonBytes("key", key), lease: leaseId };
       return answerWithoutNode({ ...held, fence: fenceText(key, token), revision }, revision);
     },
   };

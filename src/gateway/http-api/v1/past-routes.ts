@@ -5,6 +5,7 @@ import { formatRevisions, parsePoint, parseRevisions } from "../../../client/pas
 import type { Difference, RestoreStep } from "../../../client/replies.ts";
 import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
+import { jsonBytes } from "../../../system/text/key-text.ts";
 import { plainJson } from "../http/answer.ts";
 import { TIMEOUT } from "../http/common-parameters.ts";
 import { badRequest } from "../http/http-error.ts";
@@ -16,7 +17,7 @@ import {
   newTtlField,
   refuseEmptyBound,
 } from "../http/keys.ts";
-import { base64Text, octetsField } from "../http/octets.ts";
+import { base64Text } from "../http/octets.ts";
 import type { Parameter, Parameters } from "../http/parameters.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
 import { COUNT, FLAG, ITEM, jsonContent, list, object, octets, orNull, TEXT } from "../http/schemas.ts";
@@ -227,7 +228,7 @@ function differenceFields(found: Difference, keysOnly: boolean): object {
 function lastChangeFields(found: Difference): object {
   return {
     kind: found.kind,
-    ...octetsField("key", found.key),
+    ...jsonBytes("key", found.key),
     revision: found.revision,
     ...stampFields(found),
   };

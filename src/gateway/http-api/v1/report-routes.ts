@@ -4,9 +4,9 @@ import { LOAD_GROUPINGS, LOAD_ORDERS, type Traffic } from "../../../core/base/lo
 import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
 import { furtherAccessText } from "../../../core/kv/access/access-change.ts";
 import { AUDIT_KINDS } from "../../../core/kv/audit/entry.ts";
+import { jsonBytes } from "../../../system/text/key-text.ts";
 import { json, plainJson } from "../http/answer.ts";
 import { keptInLinks, READ_PARAMETERS, TIMEOUT } from "../http/common-parameters.ts";
-import { octetsField } from "../http/octets.ts";
 import type { Input, Plan, Route, Schema } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, list, object, octets, orNull, TEXT } from "../http/schemas.ts";
 
@@ -149,8 +149,8 @@ export function auditEntryJson({
   droppedBefore,
 }: AuditEntry): Json {
   const range = deleted && {
-    ...octetsField("start", deleted.start),
-    ...(deleted.end && octetsField("end", deleted.end)),
+    ...jsonBytes("start", deleted.start),
+    ...(deleted.end && jsonBytes("end", deleted.end)),
     count: deleted.count,
     revision: deleted.revision ?? null,
   };
@@ -173,7 +173,7 @@ export function loadJson(by: string, { rows, total, isEstimate, silent }: Cluste
     writes_per_s: Math.round(10 * writes) / 10,
     bytes_per_s: Math.round(bytes),
   });
-  const named = rows.map((row) => ({ ...octetsField("name", row.name), ...rates(row) }));
+  const named = rows.map((row) => ({ ...jsonBytes("name", row.name), ...rates(row) }));
   return { by, estimate: isEstimate, rows: named, total: rates(total), silent };
 }
 
@@ -203,7 +203,7 @@ function nextLink(
 ): string | null {
   if (!more) return null;
   const times = { since: since?.toISOString(), until: until?.toISOString() };
-  const keys = prefix instanceof Uint8Array && octetsField("prefix", prefix);
+  const keys = prefix instanceof Uint8Array && jsonBytes("prefix", prefix);
   const given = Object.entries({ ...times, who, what, ...keys, limit, before: entries.at(-1)?.id, timeout });
   const pairs = given.flatMap(([name, value]) =>
     value === undefined ? [] : `${name}=${encodeURIComponent(value)}`,
@@ -234,7 +234,7 @@ function planPrincipals(): Plan {
         return {
           id,
           role,
-          ...octetsField("prefix", prefix),
+          ...jsonBytes("prefix", prefix),
           grace_left_ms: graceLeftMs ?? null,
           also: furtherAccessText({ role, prefix, ...rest }),
         };

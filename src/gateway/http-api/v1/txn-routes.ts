@@ -15,6 +15,7 @@ import { parseDecimal } from "../../../core/kv/arguments/decimal.ts";
 import { type Json, printJson } from "../../../core/kv/arguments/json-text.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { choiceAccess } from "../../../core/kv/operations/txn/txn-steps.ts";
+import { jsonBytes } from "../../../system/text/key-text.ts";
 import { json, replayHeaders } from "../http/answer.ts";
 import { tooMany } from "../http/body.ts";
 import { CHANGE_PARAMETERS } from "../http/common-parameters.ts";
@@ -29,7 +30,6 @@ import {
   newTtlField,
   refuseEmptyBound,
 } from "../http/keys.ts";
-import { octetsField } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, LEASE_ENDED, list, object } from "../http/schemas.ts";
 import { askedInJson, modificationOf, OPS } from "../simple/simple-modify.ts";
@@ -278,7 +278,7 @@ function answerOf(answer: TxnAnswer, step: TxnDo): object {
       };
     case "range": {
       const shown = "range" in step && step.keysOnly ? headOf : recordOf;
-      const items = answer.items.map(({ key, record }) => ({ ...octetsField("key", key), ...shown(record) }));
+      const items = answer.items.map(({ key, record }) => ({ ...jsonBytes("key", key), ...shown(record) }));
       return { op: "range", items, more: answer.more, count: answer.count ?? null };
     }
     case "txn":
@@ -291,10 +291,10 @@ function answerOf(answer: TxnAnswer, step: TxnDo): object {
 }
 
 function keyOf(step: TxnDo): object {
-  if ("put" in step) return octetsField("key", bytesOf(step.put));
-  if ("modify" in step) return octetsField("key", bytesOf(step.modify));
-  if ("delete" in step) return octetsField("key", bytesOf(step.delete));
-  return "get" in step ? octetsField("key", bytesOf(step.get)) : {};
+  if ("put" in step) return jsonBytes("key", bytesOf(step.put));
+  if ("modify" in step) return jsonBytes("key", bytesOf(step.modify));
+  if ("delete" in step) return jsonBytes("key", bytesOf(step.delete));
+  return "get" in step ? jsonBytes("key", bytesOf(step.get)) : {};
 }
 
 function previousOf(record: KeyRecord | undefined): Readonly<Record<string, unknown>> {
@@ -302,5 +302,5 @@ function previousOf(record: KeyRecord | undefined): Readonly<Record<string, unkn
 }
 
 function recordOf(record: KeyRecord): Readonly<Record<string, unknown>> {
-  return { ...octetsField("value", record.value), ...headOf(record) };
+  return { ...jsonBytes("value", record.value), ...headOf(record) };
 }

@@ -1,9 +1,9 @@
 import type { UsageEntry } from "../../../client/replies.ts";
 import { EMPTY_BYTES, prefixEnd } from "../../../core/base/bytes.ts";
 import { USAGE_DEPTH_MAX, USAGE_LIMIT_MAX } from "../../../core/base/limits.ts";
+import { jsonBytes } from "../../../system/text/key-text.ts";
 import { json } from "../http/answer.ts";
 import { READ_PARAMETERS } from "../http/common-parameters.ts";
-import { octetsField } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
 import { COUNT, jsonContent, list, object, octets, reference } from "../http/schemas.ts";
 
@@ -75,7 +75,7 @@ function plan({ query }: Input): Plan {
 
 function entryJson(entry: UsageEntry): Readonly<Record<string, unknown>> {
   return {
-    ...octetsField("name", entry.name),
+    ...jsonBytes("name", entry.name),
     keys: entry.keys,
     bytes: entry.bytes,
     history_values: entry.historyValues,

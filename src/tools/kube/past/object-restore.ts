@@ -7,9 +7,9 @@ import type { RestoreStep } from "../../../client/replies.ts";
 import { present } from "../../../core/base/assert.ts";
 import { compareBytes, keyAfter } from "../../../core/base/bytes.ts";
 import { hinted } from "../../../core/base/program-error.ts";
+import { utf8Text } from "../../../core/base/text/utf8.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { shownKey } from "../../../core/kv/key-text.ts";
-import { textOf } from "../../../system/text/word-bytes.ts";
 import { CLAIMS, fullLabelOf, NAMESPACES, type ObjectName, pathOf } from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
 import { successorOf, withSuccessor } from "../objects/pod-uid.ts";
@@ -302,7 +302,7 @@ async function* stepsOf(
   const copy = (record: KeyRecord | undefined) =>
     record && { ...record, value: new Uint8Array(record.value) };
   for await (const found of diff) {
-    const key = textOf(found.key) ?? "";
+    const key = utf8Text(found.key) ?? "";
     if (!keys.delete(key)) continue;
     const difference = { ...found, key: bytesOf(key), before: copy(found.before), after: copy(found.after) };
     yield [key, { action: "put", difference }];

@@ -1,8 +1,8 @@
 import { misuse } from "../../../client/arguments/misuse.ts";
 import type { Client } from "../../../client/client.ts";
 import type { Job } from "../../../core/base/job.ts";
+import { utf8Text } from "../../../core/base/text/utf8.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
-import { textOf } from "../../../system/text/word-bytes.ts";
 import {
   BUILT_IN_KINDS,
   DEFINITIONS,
@@ -66,7 +66,7 @@ export function keyOf({ root }: Registry, name: ObjectName): string {
 }
 
 export function nameOf({ root }: Registry, key: Uint8Array): ObjectName | undefined {
-  return nameAt(textOf(key)?.slice(root.length) ?? "");
+  return nameAt(utf8Text(key)?.slice(root.length) ?? "");
 }
 
 export async function recordOf(registry: Registry, name: ObjectName): Promise<KeyRecord | undefined> {

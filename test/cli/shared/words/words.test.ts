@@ -1,6 +1,6 @@
 import t from "tap";
 import { escapeBare, quoteBytes, tokensOf, wordsOf } from "../../../../src/cli/shared/words/words.ts";
-import { bytesOfWord } from "../../../../src/system/text/word-bytes.ts";
+import { unescapedBytes } from "../../../../src/core/base/text/escaped-text.ts";
 import { fc } from "../../../framework/fast-check.ts";
 
 t.test("words are cut as a shell cuts them", async (t) => {
@@ -17,7 +17,7 @@ t.test("words are cut as a shell cuts them", async (t) => {
     ['put "it\'s" \'say "x"\'', ["put", "it's", 'say "x"']],
   ];
   for (const [line, words] of lines) t.same(wordsOf(line), words, line);
-  t.same(Buffer.from(bytesOfWord(wordsOf('"\\xff\\x00é"')[0] ?? "")), Buffer.from([255, 0, 0xc3, 0xa9]));
+  t.same(Buffer.from(unescapedBytes(wordsOf('"\\xff\\x00é"')[0] ?? "")), Buffer.from([255, 0, 0xc3, 0xa9]));
 });
 
 t.test("an unclosed quote and an unknown escape are refused, not guessed", async (t) => {
@@ -35,7 +35,8 @@ t.test("any bytes come back from quotes, and from the bare form that completion 
       const bare = wordsOf(`put ${values.map((value) => escapeBare(value) || "''").join(" ")}`).slice(1);
       for (const words of [quoted, bare]) {
         if (words.length !== values.length) return false;
-        if (!words.every((word, at) => Buffer.from(values[at] ?? []).equals(bytesOfWord(word)))) return false;
+        if (!words.every((word, at) => Buffer.from(values[at] ?? []).equals(unescapedBytes(word))))
+          return false;
       }
       return true;
     }),

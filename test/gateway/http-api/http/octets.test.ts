@@ -1,19 +1,19 @@
 import t from "tap";
+import { utf8Text } from "../../../../src/core/base/text/utf8.ts";
 import {
   base64Octets,
-  octetsField,
   percentDecoded,
   showOctets,
   textOctets,
-  utf8Text,
 } from "../../../../src/gateway/http-api/http/octets.ts";
+import { jsonBytes } from "../../../../src/system/text/key-text.ts";
 
 const bytes = (...values: readonly number[]): Uint8Array => Uint8Array.from(values);
 
 t.test("text is distinguished from binary data, and round-trips exactly", async (t) => {
-  t.same(octetsField("key", new TextEncoder().encode("é\ufeff")), { key: "é\ufeff" });
-  t.same(octetsField("key", bytes(0xef, 0xbb, 0xbf)), { key: "\ufeff" }, "a mark of order is kept");
-  t.same(octetsField("key", bytes(0xff)), { key_b64: "/w==" });
+  t.same(jsonBytes("key", new TextEncoder().encode("é\ufeff")), { key: "é\ufeff" });
+  t.same(jsonBytes("key", bytes(0xef, 0xbb, 0xbf)), { key: "\ufeff" }, "a mark of order is kept");
+  t.same(jsonBytes("key", bytes(0xff)), { key_b64: "/w==" });
   t.equal(utf8Text(bytes(0xed, 0xa0, 0x80)), undefined, "half of a surrogate pair");
   t.throws(() => textOctets("a\udc00", "x"), /x has an unpaired surrogate/);
 });
