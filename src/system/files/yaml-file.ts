@@ -17,26 +17,18 @@ export interface YamlText {
   readonly problems: readonly LineProblem[];
 }
 
-/** No-break spaces from web pages and word processors, in the indentation or after a colon. */
-const FOREIGN_BLANK = /[\u00a0\u202f]/g;
-const LEADING_BLANKS = /(?:^|:)[^\S\n]+/gm;
-/** Report at most this many problems: more would not help, and explaining each one parses the text again. */
+/** Report at most this many problems: more would not help. */
 export const PROBLEMS_MAX = 20;
 
-/** Parses YAML, and explains syntax errors without the parser's jargon. */
-export function readYaml(saved: string): YamlText {
-  const text = saved.replaceAll(LEADING_BLANKS, (blanks) => blanks.replaceAll(FOREIGN_BLANK, " "));
+/** Parses YAML, and reports each problem with its line. */
+export function readYaml(text: string): YamlText {
   const lines = new LineCounter();
   // The parser's own duplicate key check takes quadratic time.
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
   const lineOf = (offset: number): number => lines.linePos(offset).line;
-  // The parser often reports one mistake several times.
-  const tabs = document.errors.filter(({ code }) => code === "TAB_AS_INDENT");
-  const errors = tabs.length > 0 ? tabs : document.errors;
-  const first = new Map(errors.toReversed().map((error) => [lineOf(error.pos[0]), error]));
-  const flaws = [...first.values()].reverse().slice(0, PROBLEMS_MAX);
-  if (flaws.length > 0)
-    return { document, lineOf, problems: flaws.map((flaw) => explain(flaw, text, lineOf)) };
+  // The parser often reports one mistake several times, so only its first error is reliable.
+  const [error] = document.errors;
+  if (error !== undefined) return { document, lineOf, problems: [problemOf(error, text, lineOf)] };
   const repeats = repeatedKeys(document).map((offset) => ({ line: lineOf(offset), reason: REPEATED }));
   return { document, lineOf, problems: [...repeats, ...marksFor(text)].slice(0, PROBLEMS_MAX) };
 }
@@ -69,69 +61,19 @@ function marksFor(text: string): readonly LineProblem[] {
 }
 
 const REPEATED = "this setting appears twice: remove one";
-const NO_VALUE =
-  "a setting is missing its colon or the following space: write NAME: VALUE; or the file is truncated here";
-const OUT_OF_LINE =
-  "this line is indented differently from its neighbors: remove the indentation, or uncomment the section that it belongs to";
 
-const MISPLACED = "missing or extra quote, bracket or comma: put the whole value in quotes";
-
-function explain(
-  { code, message, pos }: YAMLError,
-  text: string,
-  lineOf: (offset: number) => number,
-): LineProblem {
-  // The parser's position may point at comments before the faulty line.
-  const at = pos[0] + (/^(?:\s|#.*)*/.exec(text.slice(pos[0]))?.[0].length ?? 0);
-  const here = { line: lineOf(pos[0]) };
-  const content = { line: lineOf(Math.min(at, Math.max(0, text.trimEnd().length - 1))) };
-  if (/^(?:<{7}|={7}|>{7})/m.test(lineAt(text, pos[0])))
-    return { ...here, reason: "this is a merge conflict marker: choose one side" };
-  switch (code) {
-    case "BLOCK_AS_IMPLICIT_KEY": {
-      // The parser read the value as a key, which ends at the next colon.
-      const line = lineOf(pos[0] + text.slice(pos[0]).search(/:(?!\S)/));
-      if (line > here.line) return { line, reason: OUT_OF_LINE };
-      return { ...here, reason: "the value contains a colon and a space: put it in quotes" };
-    }
-    case "MULTILINE_IMPLICIT_KEY":
-      return { ...here, reason: NO_VALUE };
-    case "MISSING_CHAR":
-      if (/quote/.test(message)) return { ...content, reason: "unclosed quote on or before this line" };
-      return { ...here, reason: NO_VALUE };
-    case "BAD_INDENT":
-      if (/^Flow/.test(message)) return { ...content, reason: "unclosed bracket on or before this line" };
-      return { ...content, reason: OUT_OF_LINE };
-    case "TAB_AS_INDENT":
-      return { ...here, reason: "this line is indented with a tab: use spaces" };
-    case "BAD_DQ_ESCAPE":
-      return { ...here, reason: "in double quotes a backslash begins an escape: use single quotes" };
-    case "BAD_SCALAR_START":
-    case "BAD_ALIAS":
-    case "ALIAS_PROPS":
-    case "BAD_PROP_ORDER":
-    case "MULTIPLE_ANCHORS":
-    case "MULTIPLE_TAGS":
-    case "TAG_RESOLVE_FAILED":
-      return { ...here, reason: badStart(text[pos[0]]) };
-    case "MULTIPLE_DOCS":
-      return { ...here, reason: "--- begins a second document: remove it" };
-    default: {
-      // An error at the start of a line means that its indentation fits no section.
-      const isLineStart = text.slice(text.lastIndexOf("\n", at - 1) + 1, at).trim() === "";
-      return isLineStart ? { ...content, reason: OUT_OF_LINE } : { ...here, reason: MISPLACED };
-    }
-  }
+function problemOf({ message, pos }: YAMLError, text: string, lineOf: YamlText["lineOf"]): LineProblem {
+  const line = lineOf(pos[0]);
+  // The parser's advice after a semicolon is for programmers.
+  const [reason = message] = message.split("; ");
+  const hasNoBreakSpace = text.split("\n", line)[line - 1]?.includes("\u00a0") === true;
+  const advice = hasNoBreakSpace
+    ? "replace the no-break space"
+    : "expected NAME: VALUE; check the indentation and quotes of this line and its neighbors";
+  return { line, reason: `${reason}; ${advice}` };
 }
 
-/** The full line that contains a character. */
-function lineAt(text: string, offset: number): string {
-  const start = text.lastIndexOf("\n", offset - 1) + 1;
-  const end = text.indexOf("\n", start);
-  return text.slice(start, end === -1 ? text.length : end);
-}
-
-function badStart(sign = "this character"): string {
+function badStart(sign: string): string {
   return `a value cannot begin with ${sign}: put it in quotes`;
 }
 
