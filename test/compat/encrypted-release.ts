@@ -88,7 +88,7 @@ export function opensWhole(t: Test, release: Release): Promise<void> {
       const restored = await files.restore("snapshot.kvd", endpointOf(4));
       t.strictSame(linesOf((await restored(KVCLI, "export")).stdout), saved);
       t.match(await restored(KVCLI, "del app/item-3"), { status: 0 });
-      t.match(await restored(KVCLI, `import -f ${files.path("export.jsonl")}`), { status: 0 });
+      t.match(await restored(KVCLI, `import --skip-leased -f ${files.path("export.jsonl")}`), { status: 0 });
       t.strictSame(linesOf((await restored(KVCLI, "export")).stdout), saved);
     });
 

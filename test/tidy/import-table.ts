@@ -241,7 +241,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   import: {
     parts: ["base", "kv", "client", "text", "files"],
-    outside: ["papaparse", "zod", "node:crypto"],
+    outside: ["dotenv", "papaparse", "properties-file/parser", "zod", "node:crypto"],
   },
   processes: { parts: ["base", "io"], outside: ["node:*"] },
   load: { parts: ["base", "io", "client", "text"], outside: ["node:*"] },

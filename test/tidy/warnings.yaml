@@ -151,15 +151,13 @@ tools/backup/snapshot/snapshot-fetch.ts:
 
 tools/import/csv-entries.ts:
   is skipped as a title: a row of one cell above the header has no value
-tools/import/document-entries.ts:
-  and is empty: there is nothing to import
-  but has no keys: there is nothing to import
+  is not imported: the header says which columns are the key and the value
+tools/import/entries.ts:
+  is duplicated: a shell, dotenv and Java use the last value too
 tools/import/importer.ts:
   a dry run detects duplicates only: nothing is written
-tools/import/line-entries.ts:
-  is duplicated: a shell and dotenv use the last value too
-tools/import/properties-entries.ts:
-  is duplicated: Java uses the last value too
+tools/import/records.ts:
+  has no place for: the key and its value are exact
 
 tools/kube/past/apply.ts:
   obstacle: the restore is reported as incomplete, and fails

@@ -2,9 +2,9 @@ import { createReadStream, type ReadStream } from "node:fs";
 import { localError, ProgramError } from "../../core/base/program-error.ts";
 import { withLeaseLeft } from "../../lab/report/lease-left.ts";
 import { type HeaderLine, parseTraceLine, type TraceLine } from "../../node/recorder/trace-line.ts";
-import { type ByteLine, byteLines } from "../../system/files/byte-lines.ts";
+import { type TextLine, textLines } from "../../system/files/text-lines.ts";
 
-const LINE_BYTES_MAX = 64 * 1024 * 1024;
+const LINE_LENGTH_MAX = 64 * 1024 * 1024;
 
 /** A trace line whose `at` is on the shared timeline, in ms. */
 export type AlignedLine = Exclude<TraceLine, { readonly type: "clock" }>;
@@ -20,7 +20,7 @@ export class TraceReader {
   readonly #path: string;
   readonly #complain: (text: string) => void;
   #input: ReadStream | undefined;
-  #lines: AsyncIterator<ByteLine> | undefined;
+  #lines: AsyncIterator<TextLine> | undefined;
   #number = 0;
   /** Adding this to `at` gives wall time, or virtual time. */
   #offsetMs = 0;
@@ -35,8 +35,8 @@ export class TraceReader {
 
   /** The file's header. Throws a ProgramError if it is missing. */
   async open(): Promise<HeaderLine> {
-    this.#input = createReadStream(this.#path);
-    this.#lines = byteLines(this.#input, LINE_BYTES_MAX);
+    this.#input = createReadStream(this.#path, "utf8");
+    this.#lines = textLines(this.#input, LINE_LENGTH_MAX);
     const text = await this.#nextText();
     if (text === undefined) throw this.#refusal("is not a trace: it is empty");
     const line = parseTraceLine(text);
@@ -87,7 +87,7 @@ export class TraceReader {
     this.#number++;
     try {
       const next = await this.#lines?.next();
-      return next === undefined || next.done === true ? undefined : Buffer.from(next.value.bytes).toString();
+      return next === undefined || next.done === true ? undefined : next.value.text;
     } catch (error) {
       throw this.#unreadable(error);
     }

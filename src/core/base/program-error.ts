@@ -59,20 +59,7 @@ type PointInTimeHint =
   | "generation";
 type SourceHint = "backup" | "scope" | "endpoints" | "etcdTls" | "etcdLogin" | "wrongLogin" | "noQuorum";
 type FileHint = "identity" | "authority" | "replace" | "oldAccess";
-type ImportHint =
-  | "notJson"
-  | "escapes"
-  | "noFormat"
-  | "properties"
-  | "consul"
-  | "etcd"
-  | "base64"
-  | "otherValue"
-  | "otherFields"
-  | "consulFields"
-  | "plainText"
-  | "header"
-  | "dotenv";
+type ImportHint = "format" | "base64" | "header" | "literal" | "leased" | "otherValue";
 type MoveHint = "etcdConfig" | "etcdutl" | "node" | "directory" | "wait" | "loseWrites" | "looser";
 
 export interface HintedError extends Error {

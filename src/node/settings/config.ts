@@ -15,7 +15,6 @@ import { choiceOf } from "../../core/base/text/choice.ts";
 import { durationMs } from "../../core/base/text/duration.ts";
 import { formatEndpoint, isLoopback, parseEndpoint } from "../../core/base/text/endpoint-text.ts";
 import { nearestName } from "../../core/base/text/nearest.ts";
-import { withoutInvisibleEnds } from "../../core/base/text/saved-text.ts";
 import { SIZE_FORMS, sizeBytes } from "../../core/base/text/size.ts";
 import { yesOrNo } from "../../core/base/text/yes-no.ts";
 import { LOG_TAIL, type LogTailBounds } from "../../core/paxos/log/log-tail.ts";
@@ -276,7 +275,7 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
       fromFile?.get(key) ??
       inherited?.get(key) ?? { value: undefined, origin: "default" };
     const { value } = given;
-    const parsed = SETTINGS[key].safeParse(typeof value === "string" ? withoutInvisibleEnds(value) : value);
+    const parsed = SETTINGS[key].safeParse(typeof value === "string" ? value.trim() : value);
     if (!parsed.success) {
       const rule = parsed.error.issues[0]?.message ?? "not allowed";
       problems.push({ text: explainInvalid(key, { given, rule, file }), line: given.line });

@@ -2,7 +2,7 @@ import { createPrivateKey } from "node:crypto";
 import { readFileSync, type Stats, statSync } from "node:fs";
 import { createSecureContext } from "node:tls";
 import { localError, type ProgramError } from "../../core/base/program-error.ts";
-import { TextError, Utf8Converter } from "../../core/base/text/saved-text.ts";
+import { decoderFor } from "../../core/base/text/saved-text.ts";
 import { certificatesIn, expiryDayOf, isExpired } from "../io/certificates.ts";
 import { elementAt, TAGS } from "./der.ts";
 import type { TlsPair } from "./trust.ts";
@@ -98,14 +98,9 @@ export function refuseSpecialFile(path: string): void {
   if (statsOf(path)?.isFile() === false) throw tlsProblem(`'${path}' is not a regular file`);
 }
 
-/** Decodes as Latin-1: PEM blocks are ASCII, and comments around them may use any code page. */
+/** PEM blocks are ASCII, and comments around them may use any code page. So invalid text is no error. */
 export function textOf(path: string, bytes = bytesOf(path, CERTIFICATES)): string {
-  try {
-    const converter = new Utf8Converter();
-    return Buffer.concat([converter.push(bytes), converter.end()]).toString("latin1");
-  } catch (error) {
-    throw error instanceof TextError ? tlsProblem(`${path}: ${error.message}`, error) : error;
-  }
+  return decoderFor(bytes, { fatal: false }).decode(bytes);
 }
 
 function bytesOf(path: string, { what, mibMax }: typeof LISTS): Buffer {

@@ -1,6 +1,6 @@
 import { createReadStream } from "node:fs";
 import { localError, ProgramError, type Reason, usageError } from "../../core/base/program-error.ts";
-import { savedText, TextError } from "../../core/base/text/saved-text.ts";
+import { NOT_TEXT, savedText } from "../../core/base/text/saved-text.ts";
 
 /** The memory limit for one kind of input. */
 export interface InputKind {
@@ -59,14 +59,11 @@ export async function readTextOrInput(
   return path === "-" ? textIn(await readInput(terminal, kind), "standard input") : readText(path, kind);
 }
 
-/** Decodes a file's bytes. Throws a usage error with the file, line and cause. */
+/** Decodes a file's bytes. Throws a usage error for invalid text. */
 export function textIn(bytes: Uint8Array, name: string): string {
-  try {
-    return savedText(bytes);
-  } catch (error) {
-    if (error instanceof TextError) throw usageError(`${name}:${error.line}: ${error.message}`);
-    throw error;
-  }
+  const text = savedText(bytes);
+  if (text === undefined) throw usageError(`${name} is ${NOT_TEXT}`);
+  return text;
 }
 
 function readWhole(pieces: AsyncIterable<Uint8Array>, source: string, kind: InputKind): Promise<Uint8Array> {

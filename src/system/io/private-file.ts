@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync, statSync } from "node:fs";
-import { savedText, TextError, withoutInvisibleEnds } from "../../core/base/text/saved-text.ts";
+import { NOT_TEXT, savedText } from "../../core/base/text/saved-text.ts";
 
 const BYTES_MAX = 1024 * 1024;
 const READ_BY_OTHERS = 0o007;
@@ -23,14 +23,14 @@ export function readSavedText(path: string): SavedText {
     try {
       // Windows uses ACLs, and reports the same mode for private and public files.
       const isPublic = process.platform !== "win32" && (fstatSync(file).mode & READ_BY_OTHERS) !== 0;
-      return { text: withoutInvisibleEnds(savedText(contentOf(file, path))), isPublic };
+      const text = savedText(contentOf(file, path))?.trim();
+      if (text === undefined) throw new PrivateFileError(`'${path}' is ${NOT_TEXT}`);
+      return { text, isPublic };
     } finally {
       closeSync(file);
     }
   } catch (error) {
     if (error instanceof PrivateFileError) throw error;
-    if (error instanceof TextError)
-      throw new PrivateFileError(`'${path}': line ${error.line} is ${error.message}`, { cause: error });
     const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
     throw new PrivateFileError(`cannot read '${path}': ${explain(code)}`, { cause: error });
   }

@@ -72,7 +72,9 @@ export function showKey(bytes: Uint8Array): string {
 
 /** Escapes control and invisible characters, except for tabs and line endings. For messages that quote user input. */
 export function printable(text: string): string {
-  return text.replaceAll(/(?![\t\n])[\p{Cc}\p{Bidi_Control}]/gu, (sign) => showKey(Buffer.from(sign)));
+  return text.replaceAll(/(?![\t\n])[\p{Cc}\p{Bidi_Control}\u200b\u2060\ufeff]/gu, (sign) =>
+    showKey(Buffer.from(sign)),
+  );
 }
 
 /** `{name: text}` for valid UTF-8, otherwise `{name_b64: base64}`. */

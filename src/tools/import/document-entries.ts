@@ -1,9 +1,7 @@
-import { hinted, usageError } from "../../core/base/program-error.ts";
+import { usageError } from "../../core/base/program-error.ts";
 import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
-import { encodingOf } from "./base64.ts";
-import type { ImportEntry } from "./entry.ts";
-import { decodedEntry, entryOfFields, entryOfJson } from "./entry-lines.ts";
-import { type Origin, originOfList, type RecordSource } from "./foreign-fields.ts";
+import type { FoundEntry } from "./entry.ts";
+import { entryOfFields, entryOfLine, entryOfRecord, type RecordSource, storedValueOf } from "./records.ts";
 
 type JsonObject = Extract<Json, { kind: "object" }>;
 
@@ -19,95 +17,69 @@ const BESIDE_LIST: ReadonlyMap<string, RegExp> = new Map([
   ["staleness_ms", /^\d/],
 ]);
 
-/**
- * Reads a JSON document: an array of entries, an object around one, a single entry, or a map of keys to
- * values.
- */
-export function entriesOfDocument(text: string, source: RecordSource): readonly ImportEntry[] {
-  const json = parseJson(new TextEncoder().encode(text), "refused");
-  if (typeof json === "string")
-    throw usageError(
-      `the input is not JSON: ${withLine(json, text)}; it may be truncated. If it has multiple documents, convert them with jq -c .`,
-    );
-  if (json.kind === "array") {
-    const origin = source.origin ?? (source.isDetected ? originOfList(json.items) : undefined);
-    return json.items.map((item, index) => entryOfJson(item, `entry ${index + 1}`, { ...source, origin }));
-  }
+/** Reads JSON: an array of records, an object around one, a map of keys to values, or one record on each line. */
+export function entriesOfDocument(text: string, source: RecordSource): readonly FoundEntry[] {
+  const json = parseJson(Buffer.from(text), "refused");
+  if (typeof json === "string") return entriesOfLines(text, json, source);
+  if (json.kind === "array") return entriesOfList(json.items, source);
   if (json.kind === "scalar") throw usageError("the input is not a JSON object or array");
   const { members } = json;
-  if (isFromEtcd(json)) return entriesOfEtcd(json, source);
+  const names = [...members.keys()].map((name) => name.toLowerCase().replace(/_b64$/, ""));
+  const isDump = source.format !== "json";
+  if (names.includes("key") && (isDump || names.includes("value")))
+    return [entryOfRecord(json, "entry 1 (an object with a key and a value is one entry)", source)];
+  if (source.format === "etcd" && (members.has("header") || members.has("kvs")))
+    return entriesOfEtcd(json, source);
   for (const name of ["items", "records"]) {
     const list = members.get(name)?.value;
     if (list?.kind !== "array") continue;
     refuseLoss(json, [name], list.items.length);
-    if (list.items.length === 0) source.warn(`'${name}' is read as the list of entries, and is empty`);
-    const origin = source.origin ?? (members.has("kind") ? "kvd" : undefined);
-    return list.items.map((item, index) => entryOfJson(item, `entry ${index + 1}`, { ...source, origin }));
+    return entriesOfList(list.items, source);
   }
-  if ([...members.keys()].some((name) => /^key(?:_b64)?$/i.test(name)))
-    return [entryOfJson(json, "the entry", source)];
-  const origin = originOfMap(json, source);
-  return [...members].map(([key, { value }]) => {
-    if (value.kind !== "scalar")
-      throw usageError(
-        `${JSON.stringify(key)} has a nested JSON value: flatten it to keys such as "a/b", or store each value as JSON text with jq to_entries`,
-      );
-    if (value.text === "null" && source.origin === undefined)
-      throw usageError(`${JSON.stringify(key)} has a null value: remove it, or write ""`);
-    const where = JSON.stringify(key);
-    const text = /^(?:"|null)/.test(value.text) ? (JSON.parse(value.text) ?? "") : value.text;
-    return decodedEntry(entryOfFields({ key, value: text }, where), where, origin);
-  });
-}
-
-/** Neither store exports a map, so one that is declared as a dump may also be plain text. */
-function originOfMap({ members }: JsonObject, { origin }: RecordSource): Origin | undefined {
-  if (origin !== "etcd" && origin !== "consul") return origin;
-  const fields = [...members]
-    .flatMap(([key, { value }]): unknown[] => [
-      origin === "etcd" ? key : "",
-      value.kind === "scalar" ? JSON.parse(value.text) : null,
-    ])
-    .filter((field) => field !== null);
-  const encoding = encodingOf(fields);
-  if (encoding === "base64") return origin;
-  if (encoding === "mixed")
+  if (isDump)
     throw usageError(
-      "the object has both base64 and plain words: convert it with jq to_entries to decode all of them, or import it as JSON to decode none",
+      `${source.format} does not export such an object: if its values are base64, convert it with jq to_entries; otherwise read it as json`,
     );
-  throw hinted("plainText", usageError("the object has plain text instead of base64"));
+  return [...members].map(([key, { value }], index) => entryOfMember(key, value, `entry ${index + 1}`));
 }
 
-/** Turns the parser's offset into a line and a column. */
-function withLine(reason: string, text: string): string {
-  return reason.replace(/at character (\d+)$/, (_, offset: string) => {
-    const lines = text.slice(0, Number(offset) - 1).split("\n");
-    return `at line ${lines.length}, character ${(lines.at(-1)?.length ?? 0) + 1}`;
+function entriesOfList(items: readonly Json[], source: RecordSource): readonly FoundEntry[] {
+  return items.map((item, index) => entryOfRecord(item, `entry ${index + 1}`, source));
+}
+
+function entryOfMember(key: string, value: Json, where: string): FoundEntry {
+  if (value.kind !== "scalar")
+    throw usageError(
+      `${JSON.stringify(key)} has a nested JSON value: flatten it to keys such as "a/b", or store each value as JSON text with jq to_entries`,
+    );
+  if (value.text === "null")
+    throw usageError(`${JSON.stringify(key)} has a null value: remove it, or write ""`);
+  return entryOfFields({ key, value: storedValueOf(value) }, where);
+}
+
+/** Reads what `jq -c` and `export` write. `reason` is why the text is not one document. */
+function entriesOfLines(text: string, reason: string, source: RecordSource): readonly FoundEntry[] {
+  const lines = text.split("\n");
+  if (typeof parseJson(Buffer.from(lines[0] ?? "")) !== "string")
+    return lines.flatMap((line, index) => entryOfLine({ text: line, number: index + 1 }, source) ?? []);
+  const located = reason.replace(/at character (\d+)$/, (_, offset: string) => {
+    const before = text.slice(0, Number(offset) - 1).split("\n");
+    return `at line ${before.length}, character ${(before.at(-1)?.length ?? 0) + 1}`;
   });
-}
-
-/** An empty result has only the header. `header` and `kvs` may also be ordinary keys. */
-function isFromEtcd({ members }: JsonObject): boolean {
-  const header = members.get("header")?.value;
-  return (
-    members.get("kvs")?.value.kind === "array" ||
-    (header?.kind === "object" && header.members.has("revision"))
+  throw usageError(
+    `the input is not JSON: ${located}; check for comments, code fences, a trailing comma or a truncated file, and convert multiple documents with jq -c .`,
   );
 }
 
-/** `etcdctl get --prefix '' -w json` */
-function entriesOfEtcd(document: JsonObject, source: RecordSource): readonly ImportEntry[] {
+/** `etcdctl get --prefix '' -w json`. An empty result has only the header. */
+function entriesOfEtcd(document: JsonObject, source: RecordSource): readonly FoundEntry[] {
   const list = document.members.get("kvs")?.value ?? { kind: "array", items: [] };
   if (list.kind !== "array") throw usageError("kvs is not an array");
-  const hasHeader = document.members.get("header")?.value.kind === "object";
-  refuseLoss(document, hasHeader ? ["kvs", "header"] : ["kvs"], list.items.length);
-  if (list.items.length === 0) source.warn("the input was parsed as an etcd export, but has no keys");
+  refuseLoss(document, ["kvs", "header"], list.items.length);
   const hasValues = list.items.some((item) => item.kind === "object" && item.members.has("value"));
   if (!hasValues && list.items.length > 0)
     throw usageError("none of the keys has a value: omit --keys-only, as in etcdctl get --prefix '' -w json");
-  return list.items.map((item, index) =>
-    entryOfJson(item, `entry ${index + 1}`, { ...source, origin: "etcd" }),
-  );
+  return entriesOfList(list.items, source);
 }
 
 /** Rejects a document that contains, or claims to contain, more than its `count` listed entries. */

@@ -1,220 +1,131 @@
+// Turns a file into entries, without a cluster. The format is given, and the contents never select another. The whole input is
+// validated before the caller gets an entry, so an invalid one writes nothing.
 import { unreachable } from "../../core/base/assert.ts";
-import { hinted, ProgramError, usageError } from "../../core/base/program-error.ts";
-import { byteLines, utf8Pieces } from "../../system/files/byte-lines.ts";
+import { KvdError } from "../../core/base/errors.ts";
+import { type HintedError, hinted, ProgramError, usageError } from "../../core/base/program-error.ts";
+import { isBase64 } from "../../core/base/text/base64.ts";
+import { invalidKeyReason, invalidValueReason } from "../../core/kv/arguments/invalid-reasons.ts";
+import type { Rereadable } from "../../system/files/spool.ts";
 import { joinedUpTo, textIn } from "../../system/files/text-file.ts";
-import { Base64Detector } from "./base64.ts";
+import { decodedPieces, textLines } from "../../system/files/text-lines.ts";
 import { entriesOfCsv } from "./csv-entries.ts";
 import { entriesOfDocument } from "./document-entries.ts";
-import type { ImportEntry } from "./entry.ts";
-import { decodedEntry, entryOfLine } from "./entry-lines.ts";
-import type { RecordSource, Warn } from "./foreign-fields.ts";
-import {
-  formatOf,
-  type Head,
-  type ImportFormat,
-  LINE_BYTES_MAX,
-  type Syntax,
-  syntaxOfDump,
-} from "./format.ts";
-import { entriesOfEnv, entriesOfRedis } from "./line-entries.ts";
-import { lookalikeOf } from "./lookalikes.ts";
+import { type Entries, type FoundEntry, located, type Warn } from "./entry.ts";
+import { entriesOfEnv } from "./env-entries.ts";
+import type { ImportFormat } from "./format.ts";
 import { entriesOfProperties } from "./properties-entries.ts";
+import { entryOfLine } from "./records.ts";
+import { entriesOfRedis } from "./redis-entries.ts";
 
+/** The limit for a JSON line. It fits the longest key and value with every byte escaped. */
+const LINE_LENGTH_MAX = 10_000_000;
 /** The limits for formats that are read into memory whole: all except JSON lines. A field takes far more memory than text. */
 const DOCUMENT_BYTES_MAX = 64 * 1024 * 1024;
 const DOCUMENT_FIELDS_MAX = 4_000_000;
-const STREAM_ADVICE = "only JSON lines are streamed: split it, or convert a JSON array with jq -c '.[]'";
-/** Enough to detect the format, unless the first lines are longer. */
-const HEAD_BYTES = 64 * 1024;
-/** A stream is checked for base64 in this many entries, before any is imported. */
-const SAMPLE_ENTRIES = 100;
-/** Fields that determine how values are encoded. So does a null value in a list. */
-const ENCODING_FIELD = /"(?:[fF]lags|Value|kvs|mod_revision|value_b64)"\s*:|^\s*\[.*"value"\s*:\s*null/s;
 
-/** An entry and its position in the input. */
-export interface FoundEntry {
-  readonly entry: ImportEntry;
-  /** `line 3`, or `entry 3` of a document. */
-  readonly where: string;
+export interface ReadOptions {
+  readonly format: ImportFormat;
+  /** Whether the user named the format, rather than the file's extension or the default. */
+  readonly isNamed: boolean;
+  /** Whether a table has a header. */
+  readonly hasHeader: boolean;
+  /** Whether shell syntax in an environment file is text. */
+  readonly isLiteral: boolean;
+  readonly warn: Warn;
+  /** Sees each entry during validation, and throws to refuse the input. */
+  readonly check: (found: FoundEntry) => void;
 }
 
-export interface ImportSource {
-  readonly format: ImportFormat;
-  readonly entries: AsyncIterable<FoundEntry> | FoundEntry[];
+/** Validates the input. JSON lines are not kept in memory, but read again. Errors name the position and the cause. */
+export async function entriesIn(read: Rereadable, options: ReadOptions): Promise<Entries> {
+  const { format, warn } = options;
+  try {
+    const whole =
+      format === "jsonl" ? undefined : wholeEntries(await textOf(read(), format), format, options);
+    const entries: Entries = () => whole ?? lineEntries(read(), warn);
+    await validate(entries, options);
+    return entries;
+  } catch (error) {
+    const isMalformed = error instanceof ProgramError && error.reason === "usage";
+    if (options.isNamed || !isMalformed || (error as HintedError).hint !== undefined) throw error;
+    throw hinted("format", usageError(`${error.message}; the input was read as ${format}`));
+  }
 }
 
 /**
- * Reads entries in `format`, or in the detected format. JSON lines are streamed, so their number is
- * unlimited. Throws usage errors that name the line and the cause.
+ * kvd, Consul and etcd all write JSON with the fields `key` and `value`, so neither an extension nor the default says whether
+ * these are base64. Input that is valid either way needs a named format. In kvd's own exports, base64 values are ordinary.
  */
-export async function entriesIn(
-  pieces: AsyncIterable<Uint8Array>,
-  warn: Warn,
-  format?: ImportFormat,
-): Promise<ImportSource> {
-  const source = utf8Pieces(pieces);
-  const taken: Uint8Array[] = [];
-  // The input so far, if its format is detected.
-  let guessed = "";
-  try {
-    const isDump = format === "consul" || format === "etcd";
-    const records = { origin: isDump ? format : undefined, isDetected: format === undefined, warn };
-    const head = isDump || format === undefined ? await headOf(source, taken) : format;
-    if (typeof head !== "string" && !isDump) guessed = head.text;
-    const found = typeof head === "string" ? head : (isDump ? syntaxOfDump : formatOf)(head);
-    const mayBeDump = format === undefined && ["json", "jsonl", "csv"].includes(found);
-    const all = joined(taken, source);
-    if (found === "jsonl") {
-      const lines = lineEntries(all, records);
-      return { format: format ?? found, entries: mayBeDump ? sampled(lines, guessed) : lines };
-    }
-    const text = await textOf(all);
-    refuseManyFields(found, text);
-    if (format === undefined && found === "env") guessed = text;
-    // The handler below adds what it looks like.
-    if (lookalikeOf(guessed) !== undefined)
-      throw usageError(`the format ${found} is not assumed unless you specify it`);
-    const entries = await wholeEntries(found, text, records);
-    if (mayBeDump) refuseBase64(entries, guessed, found);
-    return {
-      format: format ?? found,
-      entries: entries.map((entry, index) => ({ entry, where: `entry ${index + 1}` })),
-    };
-  } catch (error) {
-    throw withLookalike(error, guessed);
+async function validate(entries: Entries, { format, isNamed, check }: ReadOptions): Promise<void> {
+  let mayBeDump = !isNamed && (format === "json" || format === "jsonl");
+  // Many words are valid base64, but none is padded.
+  let hasPadding = false;
+  for await (const found of entries()) {
+    const [key, value, { leaseId }] = found.entry;
+    const reason = invalidKeyReason(key) ?? invalidValueReason(value);
+    // A leased key is never written.
+    if (reason !== undefined && leaseId === undefined) throw located(new KvdError(reason), found);
+    check(found);
+    if (!mayBeDump) continue;
+    const parts = (format === "json" ? [value] : [key, value]).map((bytes) => Buffer.from(bytes).toString());
+    mayBeDump = parts.every((part) => isBase64(part, "strict"));
+    hasPadding ||= parts.some((part) => part.endsWith("="));
+  }
+  if (mayBeDump && hasPadding)
+    throw hinted("base64", usageError("every value is valid base64, as in an export from Consul or etcd"));
+}
+
+async function* lineEntries(pieces: AsyncIterable<Uint8Array>, warn: Warn): AsyncGenerator<FoundEntry> {
+  for await (const line of textLines(decodedPieces(pieces), LINE_LENGTH_MAX)) {
+    const found = entryOfLine(line, { format: "jsonl", warn });
+    if (found !== undefined) yield found;
   }
 }
 
-function refuseBase64(entries: readonly ImportEntry[], head: string, syntax: Syntax): void {
-  const detector = new Base64Detector();
-  for (const entry of entries) detector.add(entry);
-  const { origin } = detector;
-  // The values of kvd's own exports may well be base64.
-  const mayBeExport = syntax === "jsonl" || ENCODING_FIELD.test(head);
-  if (origin === undefined || (origin === "consul" && mayBeExport)) return;
-  const what = origin === "etcd" ? "keys and values" : "values";
-  throw hinted(
-    origin,
-    usageError(`the ${what} look like base64; the format ${syntax} stores them unchanged`),
-  );
-}
-
-/** Holds back the first entries until they are checked for base64. */
-async function* sampled(
-  entries: AsyncIterable<FoundEntry>,
-  head: string,
-): AsyncGenerator<FoundEntry, void, undefined> {
-  const sample: FoundEntry[] = [];
-  const release = (): readonly FoundEntry[] => {
-    const held = sample.splice(0);
-    refuseBase64(
-      held.map(({ entry }) => entry),
-      head,
-      "jsonl",
-    );
-    return held;
-  };
-  let count = 0;
-  for await (const found of entries) {
-    if (++count > SAMPLE_ENTRIES) yield found;
-    else if (sample.push(found) === SAMPLE_ENTRIES) yield* release();
-  }
-  yield* release();
-}
-
-function withLookalike(error: unknown, text: string): unknown {
-  const lookalike = lookalikeOf(text);
-  if (lookalike === undefined || !(error instanceof ProgramError) || error.reason !== "usage") return error;
-  const named = usageError(`${error.message}; ${lookalike.advice}`);
-  return lookalike.hint === undefined ? named : hinted(lookalike.hint, named);
-}
-
-/** Moves chunks to `taken` until it contains a complete non-blank line followed by more text. */
-async function headOf(
-  source: AsyncGenerator<Uint8Array, void, undefined>,
-  taken: Uint8Array[],
-): Promise<Head> {
-  let bytes = 0;
-  for (let wanted = HEAD_BYTES; ; wanted *= 2) {
-    let isWhole = false;
-    while (bytes < wanted && !isWhole) {
-      const next = await source.next();
-      if (next.done === true) isWhole = true;
-      else taken.push(next.value);
-      bytes += next.value?.length ?? 0;
-    }
-    // Decoded leniently, because the head may end in the middle of a character.
-    const text = textIn(Buffer.from(Buffer.concat(taken).toString()), "the text");
-    if (isWhole) return { text, isWhole };
-    if (text.trim().includes("\n")) return { text: text.slice(0, text.lastIndexOf("\n")), isWhole };
-    if (bytes > DOCUMENT_BYTES_MAX) throw tooLarge(`${DOCUMENT_BYTES_MAX} bytes`);
-  }
+async function textOf(pieces: AsyncIterable<Uint8Array>, format: ImportFormat): Promise<string> {
+  const bytes = await joinedUpTo(pieces, DOCUMENT_BYTES_MAX, () => tooLarge(`${DOCUMENT_BYTES_MAX} bytes`));
+  const text = textIn(bytes, "the input");
+  const separators = format === "csv" ? /[,;|\t\n]/g : /[,\n]/g;
+  for (let count = 1; separators.test(text); count++)
+    if (count > DOCUMENT_FIELDS_MAX) throw tooLarge(`${DOCUMENT_FIELDS_MAX} fields`);
+  return text;
 }
 
 function tooLarge(limit: string): Error {
-  return usageError(`the input exceeds ${limit}, and ${STREAM_ADVICE}`);
+  return usageError(
+    `the input exceeds ${limit}, and only JSON lines are streamed: split it, or convert a JSON array with jq -c '.[]'`,
+  );
 }
 
-async function* joined(
-  head: readonly Uint8Array[],
-  remainder: AsyncIterable<Uint8Array>,
-): AsyncGenerator<Uint8Array, void, undefined> {
-  yield* head;
-  yield* remainder;
-}
-
-async function* lineEntries(
-  pieces: AsyncIterable<Uint8Array>,
-  source: RecordSource,
-): AsyncGenerator<FoundEntry, void, undefined> {
-  for await (const line of byteLines(pieces, LINE_BYTES_MAX)) {
-    const entry = entryOfLine(line, source);
-    if (entry !== undefined) yield { entry, where: `line ${line.number}` };
-  }
-}
-
-async function textOf(pieces: AsyncIterable<Uint8Array>): Promise<string> {
-  const bytes = await joinedUpTo(pieces, DOCUMENT_BYTES_MAX, () => tooLarge(`${DOCUMENT_BYTES_MAX} bytes`));
-  return textIn(bytes, "the text");
-}
-
-/** Counts the separators outside double quotes. */
-function fieldCount(text: string, separators: string): number {
-  let count = 0;
-  let isQuoted = false;
-  for (let at = 0; at < text.length; at++) {
-    const sign = text.charAt(at);
-    if (sign === "\\") at++;
-    else if (sign === '"') isQuoted = !isQuoted;
-    else if (!isQuoted && separators.includes(sign)) count++;
-  }
-  return count;
-}
-
-function refuseManyFields(format: ImportFormat, text: string): void {
-  if (fieldCount(text, ["csv", "env", "properties"].includes(format) ? ",;|\t\n" : ",") > DOCUMENT_FIELDS_MAX)
-    throw tooLarge(`${DOCUMENT_FIELDS_MAX} fields`);
-}
-
-async function wholeEntries(
-  format: Exclude<Syntax, "jsonl">,
+function wholeEntries(
   text: string,
-  source: RecordSource,
-): Promise<readonly ImportEntry[]> {
+  format: Exclude<ImportFormat, "jsonl">,
+  { hasHeader, isLiteral, warn }: ReadOptions,
+): readonly FoundEntry[] {
   switch (format) {
     case "json":
-      return entriesOfDocument(text, source);
+    case "consul":
+    case "etcd":
+      return entriesOfDocument(text, { format, warn });
     case "csv":
-      return (await entriesOfCsv(text, source)).map((entry, index) =>
-        decodedEntry(entry, `entry ${index + 1}`, source.origin),
-      );
+      return entriesOfCsv(text, hasHeader, warn);
     case "redis":
       return entriesOfRedis(text);
     case "env":
-      return entriesOfEnv(text, source);
+      return lastOfEachKey(entriesOfEnv(text, isLiteral), warn);
     case "properties":
-      return entriesOfProperties(text, source.warn);
+      return lastOfEachKey(entriesOfProperties(text), warn);
     default:
       return unreachable(format);
   }
+}
+
+function lastOfEachKey(entries: readonly FoundEntry[], warn: Warn): readonly FoundEntry[] {
+  const last = new Map<string, FoundEntry>();
+  for (const found of entries) {
+    const key = Buffer.from(found.entry[0]).toString();
+    if (last.has(key)) warn(`${found.where}: ${key} is duplicated, so the last value is used`);
+    last.set(key, found);
+  }
+  return [...last.values()];
 }

@@ -1,10 +1,49 @@
 import type { LifetimeOptions } from "../../client/options.ts";
-import { jsonBytes } from "../../system/text/key-text.ts";
+import { KvdError } from "../../core/base/errors.ts";
+import { ProgramError, reasonOf } from "../../core/base/program-error.ts";
+import { jsonBytes, showKey } from "../../system/text/key-text.ts";
 
 /** A key, its value, and optionally a TTL or a lease. */
 export type ImportEntry = readonly [key: Uint8Array, value: Uint8Array, lifetime: LifetimeOptions];
 
-/** Formats an entry as a line that `entryOfLine` reads back, without the terminator. */
+/** An entry and its position in the input. */
+export interface FoundEntry {
+  readonly entry: ImportEntry;
+  /** `line 3`, or `entry 3` of a document. */
+  readonly where: string;
+}
+
+/** Yields the same entries at each call. */
+export type Entries = () => AsyncIterable<FoundEntry> | Iterable<FoundEntry>;
+
+/** Stands for any etcd lease or Consul session, whose ids are meaningless here. */
+export const FOREIGN_LEASE = Number.MAX_SAFE_INTEGER;
+
+/** Reports something unusual in an input whose meaning is still clear. */
+export type Warn = (warning: string) => void;
+
+/** Adds the position and key to an error. The import can be rerun whatever the outcome. */
+export function located(error: unknown, { entry: [key], where: position }: FoundEntry): unknown {
+  const where = `${position}: ${showKey(key)}`;
+  const [unit = "line", number] = position.split(" ");
+  const details = { [unit]: Number(number), ...jsonBytes("key", key) };
+  if (error instanceof ProgramError) {
+    const { reason, code, message } = error;
+    return new ProgramError(`${where} ${message}`, { reason, code, details, cause: error });
+  }
+  if (!(error instanceof KvdError)) return error;
+  const { failure } = error;
+  const { code, outcome, retryable } = failure;
+  const advice = retryable ? "; run the import again to continue" : "";
+  return new ProgramError(`${where}: ${failure.message}${advice}`, {
+    reason: reasonOf(failure),
+    code,
+    details: { ...details, outcome, retryable },
+    cause: error,
+  });
+}
+
+/** Formats an entry as a JSON line, without the terminator. */
 export function lineOfEntry([key, value, { ttlMs, leaseId }]: ImportEntry): string {
   return JSON.stringify({
     ...jsonBytes("key", key),

@@ -1,17 +1,15 @@
 import { createHash } from "node:crypto";
 import type { Client } from "../../client/client.ts";
 import type { FencedOptions, PutOptions } from "../../client/options.ts";
+import { equalBytes } from "../../core/base/bytes.ts";
 import { hasCode, KvdError } from "../../core/base/errors.ts";
-import { afterWrites, hinted, ProgramError, reasonOf } from "../../core/base/program-error.ts";
-import { invalidKeyReason, invalidValueReason } from "../../core/kv/arguments/invalid-reasons.ts";
-import { jsonBytes, showKey } from "../../system/text/key-text.ts";
-import type { ImportEntry } from "./entry.ts";
-import type { Warn } from "./foreign-fields.ts";
+import { afterWrites, hinted, ProgramError } from "../../core/base/program-error.ts";
+import { type Entries, type FoundEntry, type ImportEntry, located, type Warn } from "./entry.ts";
 
 /** Outstanding puts: enough to fill the leader's batches, with bounded memory. */
 const IN_FLIGHT_MAX = 64;
 const IN_FLIGHT_BYTES_MAX = 8 * 1024 * 1024;
-/** A dry run remembers this many keys, at about 150 bytes each, to detect duplicates. */
+/** A pass that does not write remembers this many keys, at about 150 bytes each, to detect duplicates. */
 const REMEMBERED_KEYS_MAX = 1_000_000;
 
 /** How to treat an existing key: keep it, replace it, or require that it has the same value. */
@@ -31,7 +29,12 @@ export interface ImporterOptions {
   /** The fence for every put, if any. */
   readonly change: FencedOptions;
   readonly warn: Warn;
+  /** Called as each entry is taken up. */
+  readonly onEntry: (found: FoundEntry, pass: Pass) => void;
 }
+
+/** A `check` only looks for conflicts. A `dry run` also finds the errors that the puts would get. */
+type Pass = "check" | "dry run" | "write";
 
 /** The contents of a key. */
 interface KeyContent {
@@ -42,16 +45,29 @@ interface KeyContent {
 type ImportClient = Pick<Client, "get" | "put">;
 
 /**
- * Writes entries with concurrent, independent puts. Leased keys are skipped: their lease belongs to the
- * source cluster, and without it they would never expire.
+ * Writes entries with concurrent, independent puts. The puts overlap, so they cannot stop exactly at a conflict: a first
+ * pass looks for one. Leased keys are skipped: their lease belongs to the source cluster.
  */
-export class Importer {
+export async function importEntries(
+  client: ImportClient,
+  entries: Entries,
+  options: ImporterOptions,
+): Promise<Tally> {
+  const run = (pass: Pass): Promise<Tally> => new Importer(client, options, pass).run(entries);
+  if (options.isDryRun) return run("dry run");
+  const checked = options.mode === "same" ? await run("check") : undefined;
+  return checked?.put === 0 ? checked : run("write");
+}
+
+/** One pass over the entries. */
+class Importer {
   readonly #client: ImportClient;
   readonly #options: ImporterOptions;
+  readonly #pass: Pass;
   readonly #waiting = new Set<Promise<void>>();
   /** The latest outstanding entry for each key. A later entry waits for it, so the last one wins. */
   readonly #last = new Map<string, Promise<void>>();
-  /** The digests of the keys and values that a dry run would have put. */
+  /** The digests of the keys and values that a pass without writes would have put. */
   readonly #pretended = new Map<string, KeyContent>();
   #isRightChecked = false;
   #bytes = 0;
@@ -62,17 +78,31 @@ export class Importer {
   #isInDoubt = false;
   #failed: { readonly error: unknown } | undefined;
 
-  constructor(client: ImportClient, options: ImporterOptions) {
+  constructor(client: ImportClient, options: ImporterOptions, pass: Pass) {
     this.#client = client;
     this.#options = options;
+    this.#pass = pass;
   }
 
-  /**
-   * Starts writing an entry once the concurrency limit allows. `where` is its position, such as `line 3`. Throws the
-   * error of an earlier entry that failed.
-   */
-  async add(entry: ImportEntry, where: string): Promise<void> {
-    refuseInvalid(entry, where);
+  /** Rejects with the first error, once no request is outstanding. */
+  async run(entries: Entries): Promise<Tally> {
+    try {
+      for await (const found of entries()) {
+        this.#options.onEntry(found, this.#pass);
+        await this.#add(found);
+        if (this.#failed !== undefined) break;
+      }
+    } catch (error) {
+      this.#failed ??= { error };
+    }
+    await Promise.all(this.#waiting);
+    if (this.#failed !== undefined) throw this.#withProgress(this.#failed.error);
+    return { put: this.#put, kept: this.#kept, leased: this.#leased };
+  }
+
+  /** Starts on an entry once the concurrency limit allows. */
+  async #add(found: FoundEntry): Promise<void> {
+    const { entry } = found;
     const [key, value, { leaseId }] = entry;
     if (leaseId !== undefined) {
       this.#leased++;
@@ -84,13 +114,13 @@ export class Importer {
       (this.#bytes > 0 && this.#bytes + bytes > IN_FLIGHT_BYTES_MAX)
     )
       await Promise.race(this.#waiting);
-    if (this.#failed !== undefined) throw this.#failed.error;
+    if (this.#failed !== undefined) return;
     this.#bytes += bytes;
     const name = Buffer.from(key).toString("latin1");
     const work = this.#takeAfter(this.#last.get(name), entry)
       .catch((error: unknown) => {
         this.#isInDoubt ||= error instanceof KvdError && error.failure.outcome === "unknown";
-        this.#failed ??= { error: located(error, key, where) };
+        this.#failed ??= { error: located(error, found) };
       })
       .finally(() => {
         this.#waiting.delete(work);
@@ -106,37 +136,46 @@ export class Importer {
     await this.#take(entry);
   }
 
-  /** Waits for all outstanding entries, whether they succeed or fail. */
-  async settle(): Promise<void> {
-    await Promise.all(this.#waiting);
-  }
-
-  /** Waits for all entries, and throws the first error. */
-  async finish(): Promise<Tally> {
-    await this.settle();
-    if (this.#failed !== undefined) throw this.#failed.error;
-    return { put: this.#put, kept: this.#kept, leased: this.#leased };
-  }
-
-  /** Adds to an entry's error that other entries were written. Call it after `settle`. */
-  withProgress(error: unknown): unknown {
-    if (this.#options.isDryRun || !(error instanceof ProgramError) || !("outcome" in error.details))
-      return error;
+  /** Adds to an error that other entries were written. */
+  #withProgress(error: unknown): unknown {
+    if (this.#pass !== "write" || !(error instanceof ProgramError)) return error;
     if (this.#put > 0) return afterWrites(error, `${this.#put} keys were put`, { put: this.#put });
     return this.#isInDoubt ? afterWrites(error, "some keys may have been put", {}) : error;
   }
 
-  async #take([key, value, lifetime]: ImportEntry): Promise<void> {
-    const { mode, isDryRun } = this.#options;
-    const isPut = isDryRun
-      ? await this.#pretendPut([key, value, lifetime])
-      : await this.#putEntry(key, value, mode === "overwrite" ? lifetime : { ...lifetime, ifAbsent: true });
-    if (isPut) {
-      this.#put++;
-      return;
+  async #take(entry: ImportEntry): Promise<void> {
+    if (this.#pass === "dry run") await this.#probe(entry);
+    const isPut = await (this.#options.mode === "overwrite" ? this.#replace(entry) : this.#create(entry));
+    if (isPut) this.#put++;
+    else this.#kept++;
+  }
+
+  /** A put wakes every watcher, so an equal key is left alone, unless its lifetime would change. */
+  async #replace([key, value, lifetime]: ImportEntry): Promise<boolean> {
+    try {
+      const { record, timeLeftMs } = await this.#client.get(key);
+      const isPermanent = record?.leaseId === 0 && timeLeftMs === undefined && lifetime.ttlMs === undefined;
+      if (isPermanent && equalBytes(record.value, value)) return false;
+    } catch (error) {
+      // An etcd role may permit writing without reading.
+      if (this.#pass !== "write" || !hasCode(error, "forbidden")) throw error;
     }
-    if (mode === "same") await this.#demandSame([key, value, lifetime]);
-    this.#kept++;
+    return this.#pass !== "write" || this.#putEntry(key, value, lifetime);
+  }
+
+  /** Returns false if the key exists. */
+  async #create(entry: ImportEntry): Promise<boolean> {
+    const [key, value, lifetime] = entry;
+    const isSame = this.#options.mode === "same";
+    if (this.#pass === "write") {
+      if (await this.#putEntry(key, value, { ...lifetime, ifAbsent: true })) return true;
+      if (isSame) demandSame(entry, await this.#heldAt(key));
+      return false;
+    }
+    const held = this.#pretended.get(digestOf(key)) ?? (await this.#heldAt(key));
+    if (held === undefined) this.#remember(entry);
+    else if (isSame) demandSame(entry, held);
+    return held === undefined;
   }
 
   /** Returns false if the condition does not hold. */
@@ -150,37 +189,18 @@ export class Importer {
     }
   }
 
-  /** Simulates a put, including its errors, and returns whether it would be applied. */
-  async #pretendPut([key, value, { ttlMs }]: ImportEntry): Promise<boolean> {
-    const { mode, change, warn } = this.#options;
-    // A put whose condition cannot hold changes nothing, and is refused like any other. The get checks the key's prefix.
-    if (!this.#isRightChecked || change.fence !== undefined) {
-      this.#isRightChecked = true;
-      await this.#putEntry(key, new Uint8Array(), { ifRevision: Number.MAX_SAFE_INTEGER });
-    }
-    const { record } = await this.#client.get(key);
-    if (mode === "overwrite") return true;
-    const name = digestOf(key);
-    if (record !== undefined || this.#pretended.has(name)) return false;
-    if (this.#pretended.size === REMEMBERED_KEYS_MAX) return true;
-    if (
-      this.#pretended.set(name, { digest: digestOf(value), expires: ttlMs !== undefined }).size ===
-      REMEMBERED_KEYS_MAX
-    )
-      warn(`a dry run detects duplicates only among the first ${REMEMBERED_KEYS_MAX} new keys`);
-    return true;
+  /** A put whose condition cannot hold changes nothing, and is refused like any other. The later get checks the key's prefix. */
+  async #probe([key]: ImportEntry): Promise<void> {
+    if (this.#isRightChecked && this.#options.change.fence === undefined) return;
+    this.#isRightChecked = true;
+    await this.#putEntry(key, new Uint8Array(), { ifRevision: Number.MAX_SAFE_INTEGER });
   }
 
-  async #demandSame([key, value, { ttlMs }]: ImportEntry): Promise<void> {
-    const held = this.#pretended.get(digestOf(key)) ?? (await this.#heldAt(key));
-    if (held?.digest !== digestOf(value)) {
-      const message = "already exists with another value";
-      throw hinted("otherValue", new ProgramError(message, { reason: "negative", code: "conflict" }));
-    }
-    if (held.expires === (ttlMs !== undefined)) return;
-    const stays = held.expires ? "expires" : "never expires";
-    const message = `already has this value, but ${stays}`;
-    throw hinted("otherValue", new ProgramError(message, { reason: "negative", code: "conflict" }));
+  #remember([key, value, { ttlMs }]: ImportEntry): void {
+    if (this.#pretended.size === REMEMBERED_KEYS_MAX) return;
+    this.#pretended.set(digestOf(key), { digest: digestOf(value), expires: ttlMs !== undefined });
+    if (this.#pretended.size === REMEMBERED_KEYS_MAX && this.#pass === "dry run")
+      this.#options.warn(`a dry run detects duplicates only among the first ${REMEMBERED_KEYS_MAX} new keys`);
   }
 
   async #heldAt(key: Uint8Array): Promise<KeyContent | undefined> {
@@ -189,33 +209,15 @@ export class Importer {
   }
 }
 
-/** Throws the error that the cluster would return for an oversized key or value. */
-export function refuseInvalid([key, value, { leaseId }]: ImportEntry, where: string): void {
-  const reason = invalidKeyReason(key) ?? invalidValueReason(value);
-  if (reason !== undefined && leaseId === undefined) throw located(new KvdError(reason), key, where);
+function demandSame([, value, { ttlMs }]: ImportEntry, held: KeyContent | undefined): void {
+  const isSameValue = held?.digest === digestOf(value);
+  if (isSameValue && held.expires === (ttlMs !== undefined)) return;
+  const message = isSameValue
+    ? `already has this value, but ${held.expires ? "expires" : "never expires"}`
+    : "already exists with another value";
+  throw hinted("otherValue", new ProgramError(message, { reason: "negative", code: "conflict" }));
 }
 
 function digestOf(bytes: Uint8Array): string {
   return createHash("sha256").update(bytes).digest().toString("latin1", 0, 12);
-}
-
-/** Adds the position and key to an error. The import can be rerun whatever the outcome. */
-function located(error: unknown, key: Uint8Array, position: string): unknown {
-  const where = `${position}: ${showKey(key)}`;
-  const [unit = "line", number] = position.split(" ");
-  const details = { [unit]: Number(number), ...jsonBytes("key", key) };
-  if (error instanceof ProgramError) {
-    const { reason, code, message } = error;
-    return new ProgramError(`${where} ${message}`, { reason, code, details, cause: error });
-  }
-  if (!(error instanceof KvdError)) return error;
-  const { failure } = error;
-  const { code, outcome, retryable } = failure;
-  const advice = retryable ? "; run the import again to continue" : "";
-  return new ProgramError(`${where}: ${failure.message}${advice}`, {
-    reason: reasonOf(failure),
-    code,
-    details: { ...details, outcome, retryable },
-    cause: error,
-  });
 }

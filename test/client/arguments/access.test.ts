@@ -12,7 +12,7 @@ t.test("endpoints are addresses, names, or several in one text", async (t) => {
     all,
     ["db1.example", "[::1]:7401"],
     [at("db1.example"), "[::1]:7401"],
-    "\u200bdb1.example\u200b,[::1]:7401\r",
+    " db1.example,[::1]:7401\r",
     "db1.example, [::1]:7401,",
   ])
     t.same(withAccess({ endpoints, timeoutMs: 5 }, none), { endpoints: all, timeoutMs: 5 });

@@ -237,6 +237,7 @@ t.test("settings are taken as people write them", async (t) => {
   t.equal(load(undefined, { environment }).config.data_dir, "/srv/kvd");
   t.equal(load("data_dir: /srv/kvd\u00a0\nsecurity: Plain\n").config.data_dir, "/srv/kvd");
   t.match(errorOf("data_dir:\u00a0/srv/kvd\nsecurity: plain\n"), /^kvd\.yaml:1: .*no-break space/);
+  t.match(errorOf("data_dir: /srv/kvd\u200b\nsecurity: plain\n"), /^kvd\.yaml:1: .*invisible character/);
 });
 
 t.test("a path that would be made beside the right one is refused", async (t) => {

@@ -2,7 +2,7 @@ import t from "tap";
 import type { GetReply, PutReply } from "../../../src/client/replies.ts";
 import { conditionFailed, failure, KvdError } from "../../../src/core/base/errors.ts";
 import type { ImportEntry } from "../../../src/tools/import/entry.ts";
-import { Importer, type ImportMode } from "../../../src/tools/import/importer.ts";
+import { type ImportMode, importEntries } from "../../../src/tools/import/importer.ts";
 
 const ANSWERED = { revision: 1, servedBy: "n1" };
 
@@ -56,14 +56,13 @@ const entry = (key: string, value: string, lifetime: ImportEntry[2] = {}): Impor
 ];
 
 async function imported(
-  store: FakeStore,
+  store: Pick<FakeStore, "get" | "put">,
   entries: readonly ImportEntry[],
   mode: ImportMode,
   isDryRun = false,
 ) {
-  const importer = new Importer(store, { mode, isDryRun, change: {}, warn: () => {} });
-  for (const [index, one] of entries.entries()) await importer.add(one, `line ${index + 1}`);
-  return importer.finish();
+  const found = entries.map((entry, index) => ({ entry, where: `line ${index + 1}` }));
+  return importEntries(store, () => found, { mode, isDryRun, change: {}, warn: () => {}, onEntry: () => {} });
 }
 
 t.test("again it finds all as it left it", async (t) => {
@@ -79,15 +78,31 @@ t.test("again it finds all as it left it", async (t) => {
 t.test("a key with another value is kept, replaced, or stops it with line and key", async (t) => {
   const store = new FakeStore();
   store.values.set("b", Buffer.from("other"));
-  const entries = [entry("a", "1"), entry("b", "2")];
+  const entries = [entry("a", "1"), entry("b", "2"), entry("c", "3")];
   await t.rejects(imported(store, entries, "same"), {
     message: /^line 2: b already exists with another/,
     reason: "negative",
   });
-  t.same(await imported(store, entries, "if-absent"), { put: 0, kept: 2, leased: 0 });
+  t.equal(store.puts, 0, "neither earlier nor later lines are written");
+  t.same(await imported(store, entries, "if-absent"), { put: 2, kept: 1, leased: 0 });
   t.equal(String(store.values.get("b")), "other");
-  t.same(await imported(store, entries, "overwrite"), { put: 2, kept: 0, leased: 0 });
+  t.same(await imported(store, entries, "overwrite"), { put: 1, kept: 2, leased: 0 });
   t.equal(String(store.values.get("b")), "2");
+});
+
+t.test("overwriting skips an equal key, unless its lifetime would change", async (t) => {
+  const store = new FakeStore();
+  const timed = { ttlMs: 900 };
+  await imported(store, [entry("a", "1"), entry("b", "2"), entry("c", "3", timed)], "overwrite");
+  const again = [entry("a", "1"), entry("b", "2", timed), entry("c", "3")];
+  t.same(await imported(store, again, "overwrite"), { put: 2, kept: 1, leased: 0 });
+  t.same([store.puts, store.lifetimes.get("b"), store.lifetimes.get("c")], [5, 900, undefined]);
+});
+
+t.test("overwriting needs no permission to read", async (t) => {
+  const { put } = new FakeStore();
+  const get = () => Promise.reject(new KvdError(failure("forbidden", "not_applied", "no read permission")));
+  t.match(await imported({ get, put }, [entry("a", "1")], "overwrite"), { put: 1 });
 });
 
 t.test("the last line for a key wins, whatever its size", async (t) => {
@@ -106,7 +121,7 @@ t.test("a dry run counts the same and puts nothing", async (t) => {
   store.values.set("b", Buffer.from("2"));
   const entries = [entry("a", "1"), entry("b", "2")];
   t.same(await imported(store, entries, "same", true), { put: 1, kept: 1, leased: 0 });
-  t.same(await imported(store, entries, "overwrite", true), { put: 2, kept: 0, leased: 0 });
+  t.same(await imported(store, entries, "overwrite", true), { put: 1, kept: 1, leased: 0 });
   t.equal(store.puts, 0);
 });
 
@@ -116,8 +131,9 @@ t.test("many puts wait at a time, and never more than a bound; a failure names i
   await imported(store, many, "overwrite");
   t.ok(store.waitingMax > 8 && store.waitingMax <= 64, `${store.waitingMax} waited`);
   store.failing = "k77";
+  store.values.clear();
   await t.rejects(imported(store, many, "overwrite"), {
-    message: "line 78: k77: time is up; run the import again to continue",
+    message: /^line 78: k77: time is up; run the import again to continue; \d+ keys were put$/,
     reason: "unknown",
   });
 });

@@ -1,11 +1,10 @@
 import type { Options } from "yargs";
-import { usageError } from "../../../core/base/program-error.ts";
+import { hinted, usageError } from "../../../core/base/program-error.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import { shortened } from "../../../system/text/shortened.ts";
-import type { ImportEntry } from "../../../tools/import/entry.ts";
+import type { FoundEntry, ImportEntry } from "../../../tools/import/entry.ts";
 import type { ImportFormat } from "../../../tools/import/format.ts";
-import type { ImportMode, Tally } from "../../../tools/import/importer.ts";
-import { Importer, refuseInvalid } from "../../../tools/import/importer.ts";
+import { type ImportMode, importEntries, type Tally } from "../../../tools/import/importer.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { warn } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
@@ -13,7 +12,7 @@ import { withClient } from "../../shared/session/session.ts";
 import { timeLimited } from "../../shared/session/time-limit.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { FENCE_OPTION, fencedOptionsOf } from "../data/data-options.ts";
-import { FORMAT_OPTION, importSourceOf } from "../data/import-source.ts";
+import { FORMAT_OPTIONS, importFormatOf, withEntries } from "../data/import-source.ts";
 
 /** The number of parsed entries that a dry run shows. */
 const SHOWN_KEYS = 5;
@@ -21,7 +20,8 @@ const SHOWN_CHARACTERS = 60;
 
 const MODE_OPTIONS: Readonly<Record<string, Options>> = {
   "if-absent": { type: "boolean", describe: "skip existing keys" },
-  overwrite: { type: "boolean", describe: "overwrite existing keys" },
+  overwrite: { type: "boolean", describe: "overwrite existing keys that differ" },
+  "skip-leased": { type: "boolean", describe: "skip keys that belong to a lease or a Consul session" },
   "dry-run": { type: "boolean", describe: "validate the input against the cluster without writing" },
 };
 
@@ -29,20 +29,26 @@ const MODE_OPTIONS: Readonly<Record<string, Options>> = {
 export const importCommand: Command = {
   usage: "import",
   describe: "import keys from kvd or another store",
-  details: "Repeat the command to resume an interrupted import.",
+  details:
+    "Nothing is written if the input is invalid or conflicts with an existing key. Repeat the command to resume an interrupted import.",
   options: {
     ...MODE_OPTIONS,
     ...FENCE_OPTION,
     file: { alias: "f", type: "string", describe: "read this file instead of stdin" },
-    ...FORMAT_OPTION,
+    ...FORMAT_OPTIONS,
+    literal: {
+      type: "boolean",
+      describe: "store $NAME and other shell syntax in an environment file as text",
+    },
   },
   examples: [
     ["$0 import < all.jsonl", "stop if a key already exists with a different value"],
     ["$0 import --if-absent < all.jsonl", "only new keys"],
     ["$0 import --overwrite --dry-run < all.jsonl", "preview the import and its first entries"],
+    ["$0 import -f settings.csv", "also .json, .env and .properties"],
     [
-      "consul kv export | $0 import -f -",
-      "also reads CSV, etcdctl get --prefix '' -w json and redis-cli --csv HGETALL",
+      "consul kv export | $0 import --format consul",
+      "standard input is jsonl, unless --format names another",
     ],
   ],
   run: timeLimited(importKeys),
@@ -55,25 +61,30 @@ async function importKeys(run: Run): Promise<Result> {
   const isQuiet = run.args.flag("quiet");
   const progress = new ProgressLine(run.terminal, () => performance.now());
   const first: ImportEntry[] = [];
-  const { entries, format } = await importSourceOf(run);
-  // A document is already in memory, so check all its entries before writing any.
-  if (Array.isArray(entries)) for (const { entry, where } of entries) refuseInvalid(entry, where);
-  const tally = await withClient(run, async (client) => {
-    const importer = new Importer(client, { mode, isDryRun, change, warn: (message) => warn(run, message) });
-    try {
-      for await (const { entry, where } of entries) {
-        await importer.add(entry, where);
-        if (first.length < SHOWN_KEYS) first.push(entry);
-        if (!isQuiet) progress.show(undefined, `read up to ${where}`);
-      }
-      return await importer.finish();
-    } catch (error) {
-      // Finish importing the entries before a malformed line.
-      await importer.settle();
-      throw importer.withProgress(error);
-    }
-  }).finally(() => progress.clear());
-  return resultOf({ ...tally, format, first: isDryRun ? first : undefined });
+  const check = ({ entry, where }: FoundEntry): void => {
+    const [key, , { leaseId }] = entry;
+    if (leaseId !== undefined && !run.args.flag("skip-leased"))
+      throw hinted(
+        "leased",
+        usageError(`${where}: ${showKey(key)} belongs to a lease, which cannot be imported`),
+      );
+    if (leaseId === undefined && first.length < SHOWN_KEYS) first.push(entry);
+  };
+  const tally = await withEntries(run, check, (entries) =>
+    withClient(run, (client) =>
+      importEntries(client, entries, {
+        mode,
+        isDryRun,
+        change,
+        warn: (message) => warn(run, message),
+        onEntry: ({ where }, pass) => {
+          if (!isQuiet)
+            progress.show(undefined, `${pass === "write" ? "imported" : "checked"} up to ${where}`);
+        },
+      }),
+    ),
+  ).finally(() => progress.clear());
+  return resultOf({ ...tally, format: importFormatOf(run), first: isDryRun ? first : undefined });
 }
 
 function modeOf({ args }: Run): ImportMode {

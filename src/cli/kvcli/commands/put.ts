@@ -1,8 +1,7 @@
 import { SLOT_KEYS_MAX, TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../../core/base/limits.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
-import type { ImportEntry } from "../../../tools/import/entry.ts";
-import { FOREIGN_LEASE } from "../../../tools/import/foreign-fields.ts";
+import { FOREIGN_LEASE, type FoundEntry, type ImportEntry } from "../../../tools/import/entry.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
@@ -19,7 +18,7 @@ import {
   WRITE_OPTIONS,
   writeOptionsOf,
 } from "../data/data-options.ts";
-import { FORMAT_OPTION, importSourceOf } from "../data/import-source.ts";
+import { FORMAT_OPTIONS, withEntries } from "../data/import-source.ts";
 import { jsonPrevious, previousLine } from "../data/record-text.ts";
 
 /** `kvcli put KEY VALUE|-|@FILE`. */
@@ -96,7 +95,7 @@ export const mputCommand: Command = {
     ...KEY_OPTIONS,
     ...CHANGE_OPTIONS,
     ...VALUE_OPTIONS,
-    ...FORMAT_OPTION,
+    ...FORMAT_OPTIONS,
     file: {
       alias: "f",
       type: "string",
@@ -138,15 +137,14 @@ async function entriesOf(run: Run): Promise<readonly ImportEntry[]> {
   return entries;
 }
 
-async function entriesOfFile(run: Run): Promise<readonly ImportEntry[]> {
+function entriesOfFile(run: Run): Promise<readonly ImportEntry[]> {
   const found: ImportEntry[] = [];
-  const { entries } = await importSourceOf(run);
   let bytes = 0;
-  for await (const { entry, where } of entries) {
+  const collect = ({ entry, where }: FoundEntry): void => {
     const [key, value, { leaseId }] = entry;
     if (leaseId === FOREIGN_LEASE)
       throw usageError(
-        `${where} belongs to an etcd lease or a Consul session: remove it, or use kvcli import, which skips it`,
+        `${where} belongs to an etcd lease or a Consul session: remove it, or use kvcli import --skip-leased`,
       );
     found.push(entry);
     bytes += key.length + value.length;
@@ -154,8 +152,8 @@ async function entriesOfFile(run: Run): Promise<readonly ImportEntry[]> {
       const message = `${where}: the file is too large for one request, whose limit is ${TXN_OPERATIONS_MAX} keys and ${TXN_BYTES_MAX} bytes; use kvcli import for larger files`;
       throw new ProgramError(message, { reason: "refused", code: "too_large" });
     }
-  }
-  return found;
+  };
+  return withEntries(run, collect, async () => found);
 }
 
 async function typedEntry(run: Run, entry: string): Promise<ImportEntry> {

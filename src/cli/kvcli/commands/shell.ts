@@ -1,7 +1,7 @@
 import type { Options } from "yargs";
 import { usageError } from "../../../core/base/program-error.ts";
-import { type ByteLine, byteLines, lineText } from "../../../system/files/byte-lines.ts";
 import { filePieces } from "../../../system/files/text-file.ts";
+import { decodedPieces, type TextLine, textLines } from "../../../system/files/text-lines.ts";
 import { printable } from "../../../system/text/key-text.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
@@ -13,7 +13,7 @@ import { Interpreter } from "../prompt/interpreter.ts";
 import { runPrompt } from "../prompt/prompt.ts";
 
 /** Large enough for a command with a fully escaped maximum-size value. */
-const LINE_BYTES_MAX = 8 * 1024 * 1024;
+const LINE_LENGTH_MAX = 8 * 1024 * 1024;
 
 /** Options that apply when no command is given. */
 export const SHELL_OPTIONS: Readonly<Record<string, Options>> = {
@@ -39,7 +39,7 @@ export async function runShell(program: Program, run: Run): Promise<ExitCode> {
       terminal: new CapturedTerminal(terminal, options),
     });
     const pieces = isInputTaken ? terminal.input() : filePieces(file);
-    return await runScript(interpreter, byteLines(pieces, LINE_BYTES_MAX), {
+    return await runScript(interpreter, textLines(decodedPieces(pieces), LINE_LENGTH_MAX), {
       say: (text) =>
         terminal.err(printable(text.startsWith("+ ") ? `${text}\n` : `${program.name}: ${text}\n`)),
       keepGoing: args.flag("keep-going"),
@@ -75,12 +75,11 @@ interface ScriptOptions {
 /** Runs a script. Returns the status of the first line that failed, or 0. */
 export async function runScript(
   interpreter: Interpreter,
-  lines: AsyncIterable<ByteLine>,
+  lines: AsyncIterable<TextLine>,
   { say, keepGoing, echo }: ScriptOptions,
 ): Promise<ExitCode> {
   let status: ExitCode = EXIT_CODES.done;
-  for await (const { bytes, number } of lines) {
-    const line = lineText({ bytes, number });
+  for await (const { text: line, number } of lines) {
     if (echo && line.trim() !== "") say(`+ ${line}`);
     if (/^\s*(?:quit|exit)\s*$/i.test(line)) break;
     const ended = await interpreter.run(line);

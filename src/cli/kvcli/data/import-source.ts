@@ -1,27 +1,50 @@
 import type { Options } from "yargs";
-import { filePieces } from "../../../system/files/text-file.ts";
 import { printable } from "../../../system/text/key-text.ts";
-import type { ImportSource } from "../../../tools/import/entries.ts";
-import { IMPORT_FORMATS } from "../../../tools/import/format.ts";
+import type { Entries, FoundEntry } from "../../../tools/import/entry.ts";
+import { formatOfFile, IMPORT_FORMATS, type ImportFormat } from "../../../tools/import/format.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { warn } from "../../shared/program/output.ts";
 
 const WARNINGS_MAX = 20;
 
-export const FORMAT_OPTION: Readonly<Record<string, Options>> = {
-  format: { type: "string", choices: IMPORT_FORMATS, describe: "the input format; detected by default" },
+export const FORMAT_OPTIONS: Readonly<Record<string, Options>> = {
+  format: {
+    type: "string",
+    choices: IMPORT_FORMATS,
+    describe: "the input format; defaults to the file's extension, or else jsonl",
+  },
+  header: { type: "boolean", describe: "with --no-header, the first row of a CSV table is data" },
 };
 
-/** Reads the entries of `--file`, or of standard input. */
-export async function importSourceOf(run: Run): Promise<ImportSource> {
-  const file = run.args.optionalText("file") ?? "-";
-  const named = IMPORT_FORMATS.find((name) => name === run.args.optionalText("format"));
+export function importFormatOf({ args }: Run): ImportFormat {
+  const named = IMPORT_FORMATS.find((name) => name === args.optionalText("format"));
+  return named ?? formatOfFile(args.optionalText("file") ?? "");
+}
+
+/** Validates all of `--file`, or of standard input, and then calls `use`. `check` throws to refuse an entry. */
+export async function withEntries<T>(
+  run: Run,
+  check: (found: FoundEntry) => void,
+  use: (entries: Entries) => Promise<T>,
+): Promise<T> {
+  const { args, terminal } = run;
+  const file = args.optionalText("file") ?? "-";
   let count = 0;
-  const onWarning = (warning: string): void => {
-    if (++count <= WARNINGS_MAX + 1)
-      warn(run, count <= WARNINGS_MAX ? printable(warning) : "further warnings are not shown");
+  const options = {
+    format: importFormatOf(run),
+    isNamed: args.has("format"),
+    hasHeader: !args.isNegated("header"),
+    isLiteral: args.flag("literal"),
+    check,
+    warn: (warning: string): void => {
+      if (++count <= WARNINGS_MAX + 1)
+        warn(run, count <= WARNINGS_MAX ? printable(warning) : "further warnings are not shown");
+    },
   };
+  // The parsers are large, and `put` shares this file.
   const { entriesIn } = await import("../../../tools/import/entries.ts");
-  const pieces = file === "-" ? run.terminal.input() : filePieces(file);
-  return entriesIn(pieces, onWarning, named ?? (file.endsWith(".properties") ? "properties" : undefined));
+  const { withRereadable } = await import("../../../system/files/spool.ts");
+  return withRereadable(file === "-" ? terminal.input() : file, async (read) =>
+    use(await entriesIn(read, options)),
+  );
 }

@@ -56,6 +56,11 @@ export class Arguments {
     return this.#values[name] === true;
   }
 
+  /** Whether `--no-NAME` or `--NAME=false` was given. */
+  isNegated(name: string): boolean {
+    return this.#values[name] === false;
+  }
+
   /** An integer in [min, max], or undefined when not given. */
   integer(name: string, min: number, max: number): number | undefined {
     const text = this.optionalText(name);

@@ -1,5 +1,4 @@
 import type { Address } from "../seams.ts";
-import { withoutInvisibleEnds } from "./saved-text.ts";
 
 const IPV4 = /^(?:(?:25[0-5]|2[0-4]\d|1?\d?\d)(?:\.(?!$)|$)){4}$/;
 
@@ -33,7 +32,7 @@ export function formatEndpoint(address: Address): string {
 
 /** The address in `HOST`, `HOST:PORT` or `[IPV6]:PORT`; the host is not resolved. Undefined when malformed. */
 export function parseEndpoint(text: string): Address | undefined {
-  const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^:[\]\s,]+))(?::(\d{1,5}))?$/.exec(withoutInvisibleEnds(text));
+  const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^:[\]\s,\p{Cf}]+))(?::(\d{1,5}))?$/u.exec(text.trim());
   if (match === null) return undefined;
   const host = match[1] ?? match[2];
   const port = match[3] === undefined ? DEFAULT_PORT : Number(match[3]);

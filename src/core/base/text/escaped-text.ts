@@ -6,8 +6,11 @@ import { utf8Text } from "./utf8.ts";
 const ESCAPE = 0xdc00;
 const ESCAPED = /[\udc80-\udcff]/u;
 /** A valid sequence of several bytes (RFC 3629, section 4), in a text that has one character for each byte. */
-const SEQUENCE =
-  /(?!\xe0[\x80-\x9f]|\xed[\xa0-\xbf]|\xf0[\x80-\x8f]|\xf4[\x90-\xbf])(?:[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3})/g;
+const SEQUENCE = new RegExp(
+  /(?!\xe0[\x80-\x9f]|\xed[\xa0-\xbf]|\xf0[\x80-\x8f]|\xf4[\x90-\xbf])/.source +
+    /(?:[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3})/.source,
+  "g",
+);
 const encoder = new TextEncoder();
 
 /** Decodes UTF-8. Invalid bytes become lone surrogates, which `unescapedBytes` converts back. */

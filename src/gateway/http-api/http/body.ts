@@ -1,5 +1,5 @@
 import { SLOT_KEYS_MAX, TXN_OPERATIONS_MAX, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
-import { savedPieces, TextError, withoutInvisibleEnds } from "../../../core/base/text/saved-text.ts";
+import { decoderFor, NOT_TEXT } from "../../../core/base/text/saved-text.ts";
 import { type Json, jsonOf } from "../../../core/kv/arguments/json-text.ts";
 import { type JsonGuard, JsonTokens } from "../../../core/kv/arguments/json-tokens.ts";
 import { badRequest, HttpError } from "./http-error.ts";
@@ -20,7 +20,7 @@ export class Body {
   /** Resolves when the next processing step may start. */
   readonly pause: () => Promise<void>;
   #tokens: JsonTokens | undefined;
-  #text: Promise<string> | undefined;
+  #text: string | undefined;
 
   constructor(bytes: Uint8Array, contentType: string | undefined, pause: () => Promise<void>) {
     this.bytes = bytes;
@@ -33,31 +33,36 @@ export class Body {
     return this.#tokens && nullWarningOf(this.#tokens);
   }
 
-  /** Decodes the body as text, detecting its encoding. Rejects with a 400 for binary data. */
-  text(): Promise<string> {
-    this.#text ??= this.#decode();
+  /** Throws a 400 for invalid text. */
+  text(): string {
+    try {
+      this.#text ??= decoderFor(this.bytes).decode(this.bytes);
+    } catch {
+      // biome-ignore lint/style/useErrorCause: the decoder's error says nothing more.
+      throw badRequest(`the body is ${NOT_TEXT}`);
+    }
     return this.#text;
   }
 
   /**
    * Whether it is a form: it has that content type, and does not begin like JSON. `curl -d '{...}'` labels JSON as a
-   * form, while a real form escapes its braces. Rejects with a 415 for other types.
+   * form, while a real form escapes its braces. Throws a 415 for other types.
    */
-  async isForm(): Promise<boolean> {
+  isForm(): boolean {
     if (!JSON_TYPES.test(this.type))
       throw new HttpError(
         415,
         "unsupported_media_type",
         `'${this.type}' is not supported here; send application/json`,
       );
-    return this.type === FORM_TYPE && !/^['"]?[{[]/.test((await this.text()).trimStart());
+    return this.type === FORM_TYPE && !/^\s*[{[]/.test(this.text());
   }
 
   /** The text of a form, still percent-encoded. Rejects with a 400 if it has too many fields, or is only labeled as a form. */
   async form(): Promise<string> {
-    const text = (await this.text()).replaceAll(/^\n+|(?<!\n)\n+$/g, "");
+    const text = this.text().replaceAll(/^[\r\n]+|(?<![\r\n])[\r\n]+$/g, "");
     // Forms percent-encode line breaks, so a body with raw ones is not a form.
-    if (text.includes("\n"))
+    if (/[\r\n]/.test(text))
       throw badRequest(
         "the body has multiple lines, so it is not a form; send JSON, or write a newline as %0A; kvcli import reads CSV and other files",
       );
@@ -74,12 +79,12 @@ export class Body {
 
   /** Rejects with a 400 when it is not JSON, or has a duplicate member name. */
   async json(guard?: JsonGuard): Promise<Json> {
-    if (await this.isForm()) throw badRequest("the body is not JSON");
+    if (this.isForm()) throw badRequest("the body is not JSON");
     if (this.bytes.length === 0) throw badRequest("the body is empty; a JSON document is required");
-    const tokens = new JsonTokens(withoutInvisibleEnds(await this.text()), "refused", guard);
+    const tokens = new JsonTokens(this.text(), "refused", guard);
     for (let isComplete: boolean | string = false; !isComplete; await this.pause()) {
       isComplete = tokens.step();
-      if (typeof isComplete === "string") throw notJson(tokens.text, isComplete);
+      if (typeof isComplete === "string") throw badRequest(`the body is not JSON: ${isComplete}`);
     }
     this.#tokens = tokens;
     return jsonOf(tokens);
@@ -96,28 +101,6 @@ export class Body {
         );
     });
   }
-
-  async #decode(): Promise<string> {
-    let text = "";
-    try {
-      for (const piece of savedPieces(this.bytes)) {
-        text += piece;
-        await this.pause();
-      }
-    } catch (error) {
-      if (error instanceof TextError) throw badRequest(`line ${error.line} of the body is ${error.message}`);
-      throw error;
-    }
-    return text;
-  }
-}
-
-function notJson(text: string, reason: string): HttpError {
-  const isUnquoted = /^[\s'"]*[{[]\s*[^\s"'{}[\],]+\s*[:,}\]]/.test(text.slice(0, 4096));
-  const hint = isUnquoted
-    ? "; the shell may have removed its quotes: send it as a file with --data-binary @FILE"
-    : "";
-  return badRequest(`the body is not JSON: ${reason}${hint}`);
 }
 
 export function tooMany(limit: number): HttpError {

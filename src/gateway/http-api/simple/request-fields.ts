@@ -17,7 +17,7 @@ export async function requestFields(
   if (body.bytes.length === 0) return query;
   if (namesAny(input, declared))
     throw badRequest("the operation is in both the query and the body; specify it only once");
-  if (await body.isForm()) return new Parameters(await body.form(), declared);
+  if (body.isForm()) return new Parameters(await body.form(), declared);
   return new JsonFields(
     await body.json(),
     declared.map(({ name }) => name),

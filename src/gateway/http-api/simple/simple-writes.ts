@@ -45,15 +45,8 @@ const ITEM: readonly Parameter[] = [
 ];
 const ITEM_NAMES = ITEM.flatMap(({ name, kind }) => (kind === "bytes" ? [name, `${name}_b64`] : [name]));
 const OTHER_FIELD = new RegExp(`(?:^|&)(?!(?:${ITEM_NAMES.join("|")})=)`);
-/** Matches a body with a key field in any position, after an optional byte order mark. */
-const NAMED_KEY = /^[^\w"]*\{|(?:^|&|\W)key(?:_b64)?=/;
-/** A comment, `export` or `NAME = VALUE` from a file that `curl -d` joined into one line, or a quote that cmd.exe kept. */
-const NOT_A_FORM = /^(?:[#'"]|export |[^=&]* =)/;
-/**
- * `curl -d @FILE` strips line breaks, joining two lines into `A=1B=2`. This matches a second name that is in capitals
- * like the first, or follows a number. Other values may hold an `=`: base64, a URL, `dsn=host=db`.
- */
-const JOINED_LINES = /^\w+=\d+[A-Za-z_]\w*=[^=&][^&]*$|^[A-Z\d_]+=[^&]*[A-Z]\d*=[^=&]/;
+/** An encoder escapes these characters in a name, and `=` in a value. Only the padding of base64 may stay. */
+const FORM_FIELD = /^(?!')[^ "#=]*=[^=]*=*$/;
 const JSON_TYPE = /^application\/(?:[\w.-]+\+)?json$/;
 
 /** The allowed body overhead in bytes, excluding values. */
@@ -192,8 +185,8 @@ async function askedToSet(input: Input): Promise<AskedToSet> {
     if (JSON_TYPE.test(type)) refuseItem(body);
     return { fields: query, raw: body };
   }
-  const isNamed = /^$|json$|urlencoded$/.test(type) && NAMED_KEY.test(Buffer.from(body).toString("latin1"));
-  return isNamed ? { fields: await requestFields(input, ITEM) } : { fields: query, raw: body };
+  const hasFields = type === FORM_TYPE || type === "" || JSON_TYPE.test(type);
+  return hasFields ? { fields: await requestFields(input, ITEM) } : { fields: query, raw: body };
 }
 
 /** Whether a form has a value field and only known parameters. Otherwise the body is treated as a raw value. */
@@ -259,7 +252,7 @@ async function planSetMulti(input: Input): Promise<Plan> {
 }
 
 async function entriesOf({ body }: Input): Promise<readonly PutArguments[]> {
-  if (await body.isForm()) return formEntries(await body.form());
+  if (body.isForm()) return formEntries(await body.form());
   const document = await body.list(SLOT_KEYS_MAX);
   if (document.kind === "array") return document.items.map((item, index) => itemEntry(item, `[${index}]`));
   if (document.kind === "scalar") throw badRequest("the body must be a JSON object or array");
@@ -277,13 +270,10 @@ async function entriesOf({ body }: Input): Promise<readonly PutArguments[]> {
 }
 
 function formEntries(form: string): readonly PutArguments[] {
-  if (NOT_A_FORM.test(form))
+  const malformed = form.split("&").find((field) => field !== "" && !FORM_FIELD.test(field));
+  if (malformed !== undefined)
     throw badRequest(
-      "the body looks like an environment file or quoted text, not a form; send JSON or NAME=VALUE&NAME=VALUE; kvcli import reads environment files",
-    );
-  if (JOINED_LINES.test(form))
-    throw badRequest(
-      "the form has a second = in one value, as when curl -d joins the lines of a file; write = as %3D, or read the file with kvcli import",
+      `'${malformed.slice(0, 60)}' is not a URL-encoded NAME=VALUE; write = in a value as %3D, or send JSON; kvcli import reads environment files`,
     );
   const pairs = pairsOf(form);
   if (isItem(pairs.map(([name]) => name)))

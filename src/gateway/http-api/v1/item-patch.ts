@@ -58,7 +58,7 @@ async function planPatch(input: Input): Promise<Plan> {
   const key = itemKey(input.remainder);
   const { type } = input.body;
   if (type === MERGE_PATCH)
-    return planModify({ key, change: { op: "json-merge", argument: await input.body.text() } });
+    return planModify({ key, change: { op: "json-merge", argument: input.body.text() } });
   if (type !== "" && type !== "application/json")
     throw new HttpError(
       415,

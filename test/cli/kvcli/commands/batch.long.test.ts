@@ -170,29 +170,36 @@ t.test("export and import preserve every byte and the remaining TTL", async (t) 
   );
 });
 
-t.test("an export says how long keys live, and an import leaves out those of leases", async (t) => {
-  const { leaseId } = await client.grantLease({ ttlMs: 3_600_000 });
-  await client.put("life/leased", "1", { leaseId });
-  await client.put("life/timed", "2", { ttlMs: 3_600_000 });
-  await client.put("life/stays", "3");
-  const exported = await kvcli("export", "life/");
-  t.match(exported, { status: 0, stderr: "kvcli: 3 keys exported\n" });
-  const [leased, stays, timed] = exported.stdout
-    .trim()
-    .split("\n")
-    .map((line) => JSON.parse(line));
-  t.same([leased.lease, leased.ttl_ms], [leaseId, undefined]);
-  t.same(Object.keys(stays), ["key", "value"]);
-  t.ok(timed.ttl_ms > 3_000_000 && timed.ttl_ms <= 3_600_000);
-  await client.deleteRange({ prefix: "life/" });
-  t.match(await withInput(exported.stdout, "import"), {
-    status: 0,
-    stdout: "2 keys put, 0 unchanged, 1 leased keys skipped\n",
-  });
-  const back = await client.get("life/timed");
-  t.ok((back.timeLeftMs ?? 0) > 3_000_000);
-  t.equal((await client.get("life/leased")).record, undefined);
-});
+t.test(
+  "an export says how long keys live, and an import leaves out those of leases only if asked",
+  async (t) => {
+    const { leaseId } = await client.grantLease({ ttlMs: 3_600_000 });
+    await client.put("life/leased", "1", { leaseId });
+    await client.put("life/timed", "2", { ttlMs: 3_600_000 });
+    await client.put("life/stays", "3");
+    const exported = await kvcli("export", "life/");
+    t.match(exported, { status: 0, stderr: "kvcli: 3 keys exported\n" });
+    const [leased, stays, timed] = exported.stdout
+      .trim()
+      .split("\n")
+      .map((line) => JSON.parse(line));
+    t.same([leased.lease, leased.ttl_ms], [leaseId, undefined]);
+    t.same(Object.keys(stays), ["key", "value"]);
+    t.ok(timed.ttl_ms > 3_000_000 && timed.ttl_ms <= 3_600_000);
+    await client.deleteRange({ prefix: "life/" });
+    t.match(await withInput(exported.stdout, "import"), {
+      status: 2,
+      stderr: /life\/leased belongs to a lease/,
+    });
+    t.match(await withInput(exported.stdout, "import", "--skip-leased"), {
+      status: 0,
+      stdout: "2 keys put, 0 unchanged, 1 leased keys skipped\n",
+    });
+    const back = await client.get("life/timed");
+    t.ok((back.timeLeftMs ?? 0) > 3_000_000);
+    t.equal((await client.get("life/leased")).record, undefined);
+  },
+);
 
 t.test("the script in the guide is one that runs", async (t) => {
   const guide = readFileSync(join(REPOSITORY, "docs/guides/kvcli.md"), "utf8");
@@ -214,7 +221,7 @@ t.test("an import behind a fence puts its keys while the lock is held, and none 
   t.match(await withInput(lines, "import", "--fence", "fenced/lock"), { status: 2, stderr: /KEY:TOKEN/ });
 });
 
-t.test("a damaged line is named, and earlier lines stay applied", async (t) => {
+t.test("a damaged line is named, and nothing is written", async (t) => {
   const good = '{"key":"damage/a","value":"1"}\n';
   for (const [bad, why] of [
     ['{"key":"x"\n', /line 2 is not JSON: an object is not closed/],
@@ -226,9 +233,9 @@ t.test("a damaged line is named, and earlier lines stay applied", async (t) => {
   }
   t.match(await withInput(Buffer.from([...Buffer.from(good), 0xff, 10]), "import"), {
     status: 2,
-    stderr: /line 2 is not UTF-8/,
+    stderr: /the input is not UTF-8/,
   });
-  t.equal((await client.get("damage/a")).record, undefined, "the first lines are checked before any write");
+  t.equal((await client.get("damage/a")).record, undefined);
   await client.put("damage/a", "1");
   t.match(await withInput('{"key":"damage/a","value":"2"}\n', "import"), {
     status: 1,
@@ -244,35 +251,42 @@ t.test("a dry run stops where the import would, and a document is not imported b
   const large = JSON.stringify({ "dry/a": "1", "dry/huge": "x".repeat(2_000_000) });
   const lines = `{"key":"dry/a","value":"1"}\n{"key":"dry/huge","value":"${"x".repeat(1_600_000)}"}\n`;
   for (const [text, flags, status, stderr] of [
-    [large, ["--dry-run"], 5, /^kvcli: entry 2: dry\/huge: the value has 2000000 bytes/],
+    [large, ["--format=json", "--dry-run"], 5, /^kvcli: entry 2: dry\/huge: the value has 2000000 bytes/],
     [lines, ["--dry-run"], 5, /^kvcli: line 2: dry\/huge: the value has 1600000 bytes/],
-    [large, [], 5, /^kvcli: entry 2: dry\/huge: the value has 2000000 bytes/],
+    [large, ["--format=json"], 5, /^kvcli: entry 2: dry\/huge: the value has 2000000 bytes/],
     [
       "key,value\ndry/a,1\ndry/a,2\n",
-      ["--dry-run"],
+      ["--format=csv", "--dry-run"],
       1,
-      /^kvcli: entry 2: dry\/a already exists with another/,
+      /^kvcli: line 3: dry\/a already exists with another/,
     ],
-    ["key,value\ndry/a,1\n", ["--dry-run", "--fence", "lock:7"], 1, /^kvcli: entry 1: dry\/a: /],
-    ['{"dry/host":"db","items":[]}', [], 2, /'dry\/host' would be lost/],
+    [
+      "key,value\ndry/a,1\n",
+      ["--format=csv", "--dry-run", "--fence", "lock:7"],
+      1,
+      /^kvcli: line 2: dry\/a: /,
+    ],
+    ['{"dry/host":"db","items":[]}', ["--format=json"], 2, /'dry\/host' would be lost/],
   ] as const)
     t.match(await withInput(text, "import", ...flags), { status, stderr });
-  const twice = await withInput("key,value\ndry/a,1\ndry/a,1\n", "import", "--dry-run");
+  const twice = await withInput("key,value\ndry/a,1\ndry/a,1\n", "import", "--format=csv", "--dry-run");
   t.match(twice, { status: 0, stdout: /^1 keys would be put, 1 unchanged/ });
   t.equal((await client.get("dry/a")).revision, revision);
 });
 
 t.test("a key of an etcd lease is not given to a lease of kvd", async (t) => {
   const etcd = '{"header":{"revision":4},"kvs":[{"key":"YQ==","value":"MQ==","lease":7587869753}]}';
-  t.match(await withInput(etcd, "mput", "-f", "-"), {
+  t.match(await withInput(etcd, "mput", "-f", "-", "--format=etcd"), {
     status: 2,
     stderr: /entry 1 belongs to an etcd lease/,
   });
 });
 
 t.test("an error shows the control characters of a file as escapes", async (t) => {
-  for (const text of ['{"key":"a","value":"b","\\u001b[31mred":1}\n', "key,value,\x1b[31mred\na,b,c\n"])
-    t.match(await withInput(text, "import"), { status: 2, stderr: /'\\x1b\[31mred'/ });
+  const text = '{"key":"a","value":"b","\\u001b[31mred":1}\n';
+  t.match(await withInput(text, "import"), { status: 2, stderr: /'\\x1b\[31mred'/ });
+  const table = "key,value,\x1b[31mred\na,b,c\n";
+  t.match(await withInput(table, "import", "--format=csv", "--dry-run"), { stderr: /'\\x1b\[31mred'/ });
 });
 
 t.test("a file beyond its limit is refused without being read", async (t) => {

@@ -36,8 +36,14 @@ t.test("a command that fails after some of its writes says what it has done", as
       writeFileSync(file, keys.map((key) => `${JSON.stringify({ key, value: "" })}\n`).join(""));
       return errorOf("import", "--format", "jsonl", "-f", file);
     };
-    t.match(await importing("fits", tooLong), { code: "too_large", outcome: "unknown", put: 1 });
     t.match(await importing("fits", tooLong), { code: "too_large", outcome: "not_applied" });
+    const { put } = Client.prototype;
+    t.capture(Client.prototype, "put", function (this: Client, ...call: Parameters<Client["put"]>) {
+      if (String(call[0]) !== "second") return put.apply(this, call);
+      return Promise.reject(new KvdError(failure("no_leader", "not_applied", "no leader")));
+    });
+    t.match(await importing("fits", "second"), { code: "no_leader", outcome: "unknown", put: 1 });
+    t.match(await importing("fits", "second"), { code: "no_leader", outcome: "not_applied" });
   });
 });
 

@@ -4,7 +4,8 @@ import t from "tap";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
 import { withDirectory } from "../../../framework/clusters/with-cluster.ts";
-import { runAt } from "../../../framework/processes/run-at.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { runAt, runOn } from "../../../framework/processes/run-at.ts";
 
 const cluster = await sharedCluster(1);
 
@@ -28,10 +29,44 @@ t.test("a reduced etcd dump is refused before any write, and the advice works", 
     writeFileSync(file, Array.from({ length: 30 }, (_, index) => line(index)).join("\n"));
     const { kvcli } = cluster;
     for (const command of ["import", "mput"])
-      t.match(await kvcli(command, "-f", file), { status: 2, stderr: /--format etcd/ });
+      t.match(await kvcli(command, "-f", file), { status: 2, stderr: /--format consul or etcd/ });
     t.equal((await kvcli("count")).stdout, "0\n");
     for (const command of ["import", "mput"])
       t.match(await kvcli(command, "-f", file, "--format", "etcd"), { status: 0, stderr: /^$/ });
     t.match((await kvcli("get", "app/29")).stdout, /^one\n?$/);
   }),
 );
+
+async function fromStdin(text: string, ...flags: string[]) {
+  const terminal = new FakeTerminal({ KVD_ENDPOINTS: cluster.endpoints().join() });
+  terminal.stdin = text;
+  return runOn(terminal, KVCLI, ["import", ...flags]);
+}
+
+t.test("a bad last line on standard input writes nothing", async (t) => {
+  await cluster.kvcli("put", "taken", "old");
+  const lines = Array.from({ length: 300 }, (_, index) => `{"key":"late/${index}","value":"1"}\n`).join("");
+  for (const [last, status, stderr] of [
+    ['{"key":"late/x"', 2, /line 301 is not JSON/],
+    ['{"key":"late/x","value":"1","lease":7}', 2, /line 301: late\/x belongs to a lease.*--skip-leased/],
+    ['{"key":"taken","value":"new"}', 1, /line 301: taken already exists/],
+  ] as const) {
+    t.match(await fromStdin(lines + last), { status, stderr });
+    t.equal((await cluster.kvcli("count", "late/")).stdout, "0\n");
+  }
+  t.match(await fromStdin(lines), { status: 0, stdout: "300 keys put, 0 unchanged\n" });
+  t.match(await fromStdin(lines, "--overwrite"), { status: 0, stdout: "0 keys put, 300 unchanged\n" });
+});
+
+t.test("the options that an error names settle it", async (t) => {
+  for (const [text, format, option] of [
+    ["port,8080\n", "csv", "--no-header"],
+    ["URL=$HOST\n", "env", "--literal"],
+    ['[{"Key":"held","Value":"MQ==","Session":"4c-a1"}]', "consul", "--skip-leased"],
+  ] as const) {
+    t.match(await fromStdin(text, "--format", format), { status: 2, stderr: option });
+    t.match(await fromStdin(text, "--format", format, option), { status: 0, stderr: /^$/ });
+  }
+  t.match(await cluster.kvcli("get", "URL"), { stdout: "$HOST" });
+  t.match(await cluster.kvcli("get", "held"), { status: 1 });
+});

@@ -48,19 +48,22 @@ t.test("exports of other stores are imported, and a dry run shows how they are r
   t.match(await kvcli("import", "-f", file), { status: 0, stdout: "2 keys put, 0 unchanged\n" });
   t.equal((await kvcli("get", "in/b")).stdout, "two words");
   writeFileSync(file, "in/c,3\n");
-  t.match(await kvcli("import", "-f", file), { status: 0, stderr: /^$/ });
+  t.match(await kvcli("import", "-f", file, "--no-header"), { status: 0, stderr: /^$/ });
   t.match(await kvcli("import", "-f", file, "--format", "jsonl"), {
     status: 2,
     stderr: /line 1 is not JSON/,
   });
   writeFileSync(file, "in/a=3\n");
-  t.match(await kvcli("mput", "-f", file), { status: 0 });
+  t.match(await kvcli("mput", "-f", file, "--format", "env"), { status: 0 });
   t.equal((await kvcli("get", "in/a")).stdout, "3");
   const http = await fetch(`${cluster.urls()[0]}/v1/kv?prefix=in/`, {
     headers: { accept: "application/x-ndjson" },
   });
   writeFileSync(file, await http.text());
-  t.match(await kvcli("import", "-f", file), { status: 0, stdout: "0 keys put, 3 unchanged\n" });
+  t.match(await kvcli("import", "-f", file, "--format", "jsonl"), {
+    status: 0,
+    stdout: "0 keys put, 3 unchanged\n",
+  });
 });
 
 t.test(

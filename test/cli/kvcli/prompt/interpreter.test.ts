@@ -6,7 +6,7 @@ import type { Program } from "../../../../src/cli/shared/program/program.ts";
 import { SharedClients } from "../../../../src/cli/shared/session/shared-clients.ts";
 import { firstWords } from "../../../../src/cli/shared/words/built-in-words.ts";
 import { CapturedTerminal } from "../../../../src/cli/shared/words/captured-terminal.ts";
-import { byteLines } from "../../../../src/system/files/byte-lines.ts";
+import { decodedPieces, textLines } from "../../../../src/system/files/text-lines.ts";
 import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 
 /** A program whose verbs need no cluster. */
@@ -62,7 +62,7 @@ async function script(text: string, options: { keepGoing?: boolean; echo?: boole
   async function* pieces(): AsyncGenerator<Uint8Array> {
     yield Buffer.from(text);
   }
-  const status = await runScript(interpreter, byteLines(pieces(), 10_000), {
+  const status = await runScript(interpreter, textLines(decodedPieces(pieces()), 10_000), {
     say: (line) => base.err(`${line}\n`),
     keepGoing: options.keepGoing === true,
     echo: options.echo === true,

@@ -21,18 +21,6 @@ t.test("a large body is read in many steps, whatever fills it", async (t) => {
   }
 });
 
-t.test("the steps change neither line ends nor the number of a bad line", async (t) => {
-  for (const first of ["", "a"]) {
-    const text = await counted(Buffer.from(first + "\r\n".repeat(100_000))).body.text();
-    t.ok(text === first + "\n".repeat(100_000));
-  }
-  const bad = Buffer.concat([Buffer.alloc(MIB, "\n"), Buffer.from("caf\xe9!", "latin1")]);
-  await t.rejects(
-    counted(bad).body.text(),
-    /line 1048577 of the body is not UTF-8: the byte 0xe9 after 'caf'/,
-  );
-});
-
 t.test("a transaction is refused at the first operation too many, however it is nested", async (t) => {
   const { ask } = simulatedGateway(t);
   const gets = Array.from({ length: 1000 }, () => '{"op":"get","key":"a"}');

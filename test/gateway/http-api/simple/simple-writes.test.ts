@@ -92,9 +92,9 @@ t.test("a file that people have saved is read as it is meant, or refused with th
     // `curl -d @FILE` strips the line ends.
     ["key,valuea,1", /'key,valuea,1' in the form has no value/],
     ["A=1\nB=2\n", /multiple lines, so it is not a form/],
-    ["'{a:1,b:2}'", /not JSON.*the shell may have removed its quotes/],
-    ["{a:1,b:2}", /the shell may have removed its quotes/],
-    [Buffer.from("a=Jos\xe9", "latin1"), /line 1 of the body is not UTF-8: the byte 0xe9/],
+    ["'{a:1,b:2}'", /in the form has no value/],
+    ["{a:1,b:2}", /not JSON: a name is missing/],
+    [Buffer.from("a=Jos\xe9", "latin1"), /the body is not UTF-8/],
   ] as const)
     t.match(await set(body), { status: 400, json: { detail, outcome: "not_applied" } }, String(body));
   t.equal(world.revision, revision);
@@ -146,7 +146,7 @@ for (const [body, detail] of [
   ['{"a":"\\ud800"}', /surrogate/],
   ['{"\\ud800":"1"}', /surrogate/],
   ['{"":"1"}', /key is empty/],
-  ["{a:1,b:2}", /not JSON: a name is missing.*--data-binary @FILE/],
+  ["{a:1,b:2}", /not JSON: a name is missing/],
   ['[{"key":"a"}]', /\[0\]\.value is missing/],
   ['[{"key":"a","value":"1","ttl":5}]', /ttl must be a string/],
   ['[{"key":"a","value":"1","ttl":"5 moons"}]', /ttl=5 moons/],
@@ -197,9 +197,10 @@ t.test("set-multi never makes keys of field names, comments or quotes", async (t
     "'a=1'",
     "A=1B=2",
     "a=1b=2",
+    "dsn=host=db",
   ])
     t.match(await ask("POST /kv/set-multi", { body, headers }), { status: 400 }, body);
   t.equal(world.revision, 0);
-  for (const body of ["A=YQ==", "url=http://x/?a=b", "a=b%3Dc", "a=b=c&d=1", "dsn=host=db"])
+  for (const body of ["A=YQ==", "url=http://x/?a%3Db", "a=b%3Dc&d=two words", "voilà=1"])
     t.match(await ask("POST /kv/set-multi", { body, headers }), { status: 200 }, body);
 });

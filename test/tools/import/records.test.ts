@@ -1,16 +1,14 @@
 import t from "tap";
 import type { LifetimeOptions } from "../../../src/client/options.ts";
-import { lineOfEntry } from "../../../src/tools/import/entry.ts";
-import { entryOfLine } from "../../../src/tools/import/entry-lines.ts";
-import { FOREIGN_LEASE } from "../../../src/tools/import/foreign-fields.ts";
+import { FOREIGN_LEASE, lineOfEntry } from "../../../src/tools/import/entry.ts";
+import type { RecordFormat } from "../../../src/tools/import/format.ts";
+import { entryOfLine } from "../../../src/tools/import/records.ts";
 import { fc } from "../../framework/fast-check.ts";
 
-const SOURCE = { origin: undefined, isDetected: true, warn: () => {} };
-
-const read = (text: string) =>
+const read = (text: string, format: RecordFormat = "jsonl") =>
   text.split("\n").flatMap((line, index) => {
-    const entry = entryOfLine({ bytes: Buffer.from(line), number: index + 1 }, SOURCE);
-    return entry === undefined ? [] : [entry];
+    const found = entryOfLine({ text: line, number: index + 1 }, { format, warn: () => {} });
+    return found === undefined ? [] : [found.entry];
   });
 
 t.test("each line is an entry, as text or as bytes", async (t) => {
@@ -47,12 +45,11 @@ t.test("an invalid line is refused with its number, and nothing is guessed", asy
     ['{"key":"a","value":"b","ttl_ms":-1}', "has a ttl_ms that is not a non-negative integer in ms"],
   ] as const)
     t.throws(() => read(`{"key":"a","value":"b"}\n${line}`), { message: `line 2 ${flaw}` }, line);
-  t.throws(() => entryOfLine({ bytes: Uint8Array.of(0xff), number: 1 }, SOURCE), /line 1 is not UTF-8/);
 });
 
 t.test("records printed by other interfaces and programs are read too", async (t) => {
   const told = '"revision":5,"create_revision":5,"version":1';
-  for (const [line, key, value, lives] of [
+  for (const [line, key, value, lives, format] of [
     [`{"key":"a","value":"1",${told},"lease":null,"ttl_ms":null}`, "a", "1", {}],
     [`{"key":"a","value":"1",${told},"lease":7,"ttl_ms":900}`, "a", "1", { leaseId: 7 }],
     [
@@ -63,20 +60,36 @@ t.test("records printed by other interfaces and programs are read too", async (t
     ],
     ['{"key":"a","value":12345678901234567890.10}', "a", "12345678901234567890.10", {}],
     ['{"key":"a","value":{"b": [true]}}', "a", '{"b":[true]}', {}],
-    ['{"Key":"a","Flags":0,"Value":"MQ==","Session":"4c-a1"}', "a", "1", { leaseId: FOREIGN_LEASE }],
-    ['{"key":"app/a","flags":0,"value":"MQ=="}', "app/a", "1", {}],
-    ['{"Key":"a","Flags":0,"Value":null,"LockIndex":0,"CreateIndex":1,"ModifyIndex":1}', "a", "", {}],
-    ['{"key":"YQ==","create_revision":2,"mod_revision":2,"version":1,"value":"MQ=="}', "a", "1", {}],
+    [
+      '{"Key":"a","Flags":0,"Value":"MQ==","Session":"4c-a1"}',
+      "a",
+      "1",
+      { leaseId: FOREIGN_LEASE },
+      "consul",
+    ],
+    ['{"key":"app/a","flags":0,"value":"MQ=="}', "app/a", "1", {}, "consul"],
+    [
+      '{"Key":"a","Flags":0,"Value":null,"LockIndex":0,"CreateIndex":1,"ModifyIndex":1}',
+      "a",
+      "",
+      {},
+      "consul",
+    ],
+    ['{"key":"YQ==","create_revision":2,"mod_revision":2,"version":1,"value":"MQ=="}', "a", "1", {}, "etcd"],
     [
       '{"key":"YQ==","create_revision":2,"mod_revision":2,"version":1,"lease":7587848943239472601}',
       "a",
       "",
       { leaseId: FOREIGN_LEASE },
+      "etcd",
     ],
-    ['\u200b{"key":"a","value":"1"}\u00a0', "a", "1", {}],
+    [' {"key":"a","value":"1"}\u00a0', "a", "1", {}],
   ] as const)
-    t.same(read(line), [[Buffer.from(key), Buffer.from(value), lives]], line);
-  t.throws(() => read('{"key":"a","flags":0,"value":"no base64"}'), /has a value_b64 that is not base64/);
+    t.same(read(line, format), [[Buffer.from(key), Buffer.from(value), lives]], line);
+  t.throws(
+    () => read('{"key":"a","flags":0,"value":"no base64"}', "consul"),
+    /has a value_b64 that is not base64/,
+  );
   t.throws(() => read('{"key":"a","value":null}'), /has a value that is not text/);
 });
 
@@ -89,14 +102,10 @@ t.test("any entry comes back from its line", async (t) => {
   fc.assert(
     fc.property(fc.uint8Array(), fc.uint8Array(), lifetime, (key, value, lives) => {
       const line = lineOfEntry([key, value, lives]);
-      const entry = entryOfLine({ bytes: Buffer.from(line), number: 1 }, SOURCE);
+      const entry = read(line)[0];
       t.same(entry, [Buffer.from(key), Buffer.from(value), lives]);
     }),
   );
-  const short = Buffer.from('{"key":"a","value":"","ttl_ms":0}');
-  t.same(
-    entryOfLine({ bytes: short, number: 1 }, SOURCE)?.[2],
-    { ttlMs: 100 },
-    "nothing shorter can be asked for",
-  );
+  const short = '{"key":"a","value":"","ttl_ms":0}';
+  t.same(read(short)[0]?.[2], { ttlMs: 100 }, "nothing shorter can be asked for");
 });

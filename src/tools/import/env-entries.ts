@@ -1,0 +1,66 @@
+// dotenv decides what a value means. But it silently skips a line that it cannot read, and cuts a value at any `#`. So this
+// file divides the text into settings, refuses whatever is left over, and gives dotenv one value at a time.
+import { parse } from "dotenv";
+import { hinted, usageError } from "../../core/base/program-error.ts";
+import type { FoundEntry } from "./entry.ts";
+import { textEntry } from "./records.ts";
+
+/** A line without a setting. */
+const BLANK = /[^\S\n]*(?:#[^\n]*)?(?:\n|$)/y;
+/** No name begins like a comment of another language, or like PowerShell's `$env:`. */
+const NAME = /[^\S\n]*(?:export[^\S\n]+)?(?![;$]|\/\/)([^\s=#'"]+)[^\S\n]*=[^\S\n]*/y;
+/** In quotes, where it may span lines, or up to a comment. */
+const VALUE = new RegExp(
+  `(?:${[..."\"'`"].map(quotedBy).join("|")})(?=[^\\S\\n]*(?:[\\n#]|$))|(?!["'\`])[^\\n#]*`,
+  "y",
+);
+/** By a value's first character, what a shell would expand or unescape, and dotenv keeps. */
+const SHELL_SYNTAX: Readonly<Record<string, RegExp>> = { "'": /(?!)/, '"': /\$[\w{($]|\\["\\$\n]/, "`": /^/ };
+const BARE_SHELL_SYNTAX = /\$[\w{($'"]|\s\w+=|^\(.*\)$/;
+/** A drive letter, or a backslash that is no escape for dotenv. */
+const PATH_SYNTAX = /\b[A-Za-z]:\\|\\[^nr]/;
+
+/** Reads an environment file. Unless `isLiteral`, it refuses a value that a shell would read differently from dotenv. */
+export function entriesOfEnv(text: string, isLiteral: boolean): readonly FoundEntry[] {
+  const entries: FoundEntry[] = [];
+  let at = 0;
+  const take = (pattern: RegExp): RegExpExecArray | undefined => {
+    pattern.lastIndex = at;
+    const match = pattern.exec(text) ?? undefined;
+    at += match?.[0].length ?? 0;
+    return match;
+  };
+  for (let line = 1; at < text.length; line++) {
+    if (take(BLANK) !== undefined) continue;
+    const where = `line ${line}`;
+    const name = take(NAME)?.[1];
+    if (name === undefined) throw usageError(`${where} is not NAME=VALUE`);
+    const written = take(VALUE)?.[0];
+    if (written === undefined)
+      throw usageError(
+        `${where}: the quote is not closed, or text follows it: enclose the whole value in quotes`,
+      );
+    if (text[at] === "#" && /\S/.test(text.charAt(at - 1)))
+      throw usageError(`${where}: a # may begin a comment, or belong to the value: put the value in quotes`);
+    take(BLANK);
+    refuseAmbiguous(written.trimEnd(), `${where}: ${name}`, isLiteral);
+    entries.push(textEntry(name, parse(`V=${written}`, { fast: true })["V"] ?? "", where));
+    line += written.split("\n").length - 1;
+  }
+  return entries;
+}
+
+/** After a backslash, a quote need not end the value. */
+function quotedBy(quote: string): string {
+  return `${quote}[^${quote}]*(?:(?<=\\\\)${quote}[^${quote}]*)*${quote}`;
+}
+
+function refuseAmbiguous(written: string, setting: string, isLiteral: boolean): void {
+  if (written.startsWith('"') && /\\[nr]/.test(written) && PATH_SYNTAX.test(written))
+    throw usageError(
+      `${setting} has \\n or \\r, which may be a line break or part of a path: write the intended value in single quotes`,
+    );
+  if (isLiteral || !(SHELL_SYNTAX[written.charAt(0)] ?? BARE_SHELL_SYNTAX).test(written)) return;
+  const message = `${setting} has a variable, an escape or other syntax that a shell interprets and dotenv does not: write the intended value in single quotes`;
+  throw hinted("literal", usageError(message));
+}
