@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { present } from "../../src/core/base/assert.ts";
-import { QUIESCENT_HEARTBEAT_MS } from "../../src/node/runtime/groups/root-quiescence.ts";
+import { QUIESCENT_HEARTBEAT_MS } from "../../src/node/runtime/members/root-quiescence.ts";
 import { enterNetwork } from "../../test/framework/machines/network.ts";
 import { builtCheckout } from "../../test/framework/processes/checkout.ts";
 import {

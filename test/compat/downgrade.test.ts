@@ -6,7 +6,7 @@ import { gunzipSync } from "node:zlib";
 import t from "tap";
 import { txnOperation } from "../../src/client/arguments/txn.ts";
 import { CLUSTER_0_12, CLUSTER_LATEST } from "../../src/core/base/cluster-version.ts";
-import { admissionRefusal, type Load } from "../../src/node/runtime/requests/writes/writes.ts";
+import { admissionRefusal, type Load } from "../../src/node/runtime/writes/writes.ts";
 import { command } from "../framework/fixtures/test-state.ts";
 import { type StoredForms, storedDigests, storedNames } from "./stored-forms.ts";
 

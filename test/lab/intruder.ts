@@ -13,7 +13,7 @@ import { encodePeer } from "../../src/core/wire/members/peer-codec.ts";
 import { encodeSnapshotMessage } from "../../src/core/wire/members/snapshot-codec.ts";
 import { STALE } from "../../src/core/wire/request-messages.ts";
 import type { Host } from "../../src/lab/world/host.ts";
-import type { NodeKeys } from "../../src/node/runtime/access/node-keys.ts";
+import type { NodeKeys } from "../../src/node/runtime/base/node-keys.ts";
 import type { Identity } from "../../src/node/storage/storage.ts";
 
 /** Above any start count, round, slot or epoch of a run. */

@@ -12,8 +12,8 @@ import { credentialsOf, FIRST_ADMIN } from "../../src/lab/world/encrypted-transp
 import type { Member } from "../../src/lab/world/member.ts";
 import { payloadName } from "../../src/lab/world/payload-names.ts";
 import type { SeededRun } from "../../src/lab/world/scheduler.ts";
+import type { Step } from "../../src/node/runtime/base/step.ts";
 import { ISOLATION_MS } from "../../src/node/runtime/members/peer-trust.ts";
-import type { Step } from "../../src/node/runtime/step.ts";
 import type { Identity } from "../../src/node/storage/storage.ts";
 import { failureOf, type Principal, SlowCluster } from "../framework/simulation/slow-cluster.ts";
 import { Intruder } from "./intruder.ts";

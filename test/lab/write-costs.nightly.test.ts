@@ -4,7 +4,7 @@ import type { Client } from "../../src/client/client.ts";
 import { HEARTBEAT_MS, HEARTBEAT_MS_MAX } from "../../src/core/base/limits.ts";
 import { Host } from "../../src/lab/world/host.ts";
 import { SimulatedNetwork } from "../../src/lab/world/simulated-network.ts";
-import { IterationSchedule } from "../../src/node/runtime/loop.ts";
+import { IterationSchedule } from "../../src/node/runtime/loop/loop.ts";
 import { KeyedCluster } from "../framework/simulation/keyed-cluster.ts";
 
 const VALUE = new Uint8Array(4096).fill(7);

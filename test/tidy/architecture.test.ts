@@ -76,7 +76,7 @@ t.test(
         .map(({ path }) => path)
         .sort();
     t.strictSame(importers("src/core/kv/clearings.ts"), [
-      "src/node/runtime/requests/reads/hidden-steps.ts",
+      "src/node/runtime/reads/hidden-steps.ts",
       "src/node/storage/format/state-mark.ts",
       "src/node/storage/format/visible-row.ts",
     ]);
@@ -132,6 +132,7 @@ const PLANTED: readonly (readonly [path: string, statement: string])[] = [
   ["src/node/storage/state/group-state.ts", 'import { readFileSync } from "node:fs";'],
   ["src/system/io/udp-network.ts", 'import { frame } from "../../core/transport/frame.ts";'],
   ["src/node/runtime/node.ts", 'import { openLmdb } from "../storage/lmdb-storage.ts";'],
+  ["src/node/runtime/space/space.ts", 'import type { Group } from "../groups/group.ts";'],
   ["src/node/runtime/node.ts", 'import { createSocket } from "node:dgram";'],
   ["src/client/client.ts", 'import { openUdp } from "../system/io/udp-network.ts";'],
   ["src/client/open.ts", 'import { put } from "../node/runtime/put.ts";'],

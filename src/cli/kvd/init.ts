@@ -4,7 +4,7 @@ import { ProgramError, usageError } from "../../core/base/program-error.ts";
 import { isLoopback } from "../../core/base/text/endpoint-text.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { memberOf } from "../../core/paxos/membership/membership-step.ts";
-import type { NodeKeys } from "../../node/runtime/access/node-keys.ts";
+import type { NodeKeys } from "../../node/runtime/base/node-keys.ts";
 import { hasPairOf } from "../../node/settings/directory-security.ts";
 import { inheritedFiles } from "../../node/settings/inherited.ts";
 import { formatMoved } from "../../node/settings/moved-text.ts";

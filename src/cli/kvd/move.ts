@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { usageError } from "../../core/base/program-error.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
-import { isSameAddress, type MovedMember, placeOf } from "../../node/runtime/members/roster.ts";
+import { isSameAddress, type MovedMember, placeOf } from "../../node/runtime/base/roster.ts";
 import { formatMoved, parseMoved } from "../../node/settings/moved-text.ts";
 import { readMovedMembers, writeMovedMembers } from "../../node/storage/directory/text-files.ts";
 import { readIdentity } from "../../node/storage/offline/offline-log.ts";

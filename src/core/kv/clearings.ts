@@ -2,7 +2,7 @@
 // keys stay stored for a while. They are *covered*, and later slots remove them. Three rules hide that from clients:
 //
 // - A single-key write first removes that key, and a range write is temporarily rejected (`operations/execute.ts`).
-// - A read of R or later waits until its keys are removed (`node/runtime/requests/reads/hidden-steps.ts`).
+// - A read of R or later waits until its keys are removed (`node/runtime/reads/hidden-steps.ts`).
 // - Each such *late removal* names R, and the history shows it there (`history/event-history.ts`).
 //
 // A saved state may have covered keys too. Programs read it through `node/storage/format/visible-row.ts`.

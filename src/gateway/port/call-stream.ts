@@ -1,5 +1,5 @@
 // Requests from the gateway process to its node. The stream between them is reliable, and the node retries transient
-// failures (`node/runtime/requests/gateway-port.ts`), so this side sends each request once and waits for the response, unless
+// failures (`node/runtime/replies/gateway-port.ts`), so this side sends each request once and waits for the response, unless
 // that has no room in memory. The node's queue schedules the requests and distinguishes the gateway's clients.
 // Deadlines are enforced here, because a frozen node could not enforce them.
 

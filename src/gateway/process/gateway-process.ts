@@ -20,7 +20,7 @@ import {
   type Topic,
 } from "../../node/daemon/gateway-messages.ts";
 import { paceCollections } from "../../node/daemon/memory.ts";
-import type { Log } from "../../node/runtime/log.ts";
+import type { Log } from "../../node/runtime/base/log.ts";
 import type { TlsPaths } from "../../node/settings/tls-config.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
 import { SocketStream } from "../../system/io/socket-stream.ts";

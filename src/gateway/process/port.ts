@@ -6,7 +6,7 @@ import { ProgramError } from "../../core/base/program-error.ts";
 import type { Address, Clock, Crypto, Random, Timers } from "../../core/base/seams.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
 import type { Answers, GatewayProcessSetup, Topic } from "../../node/daemon/gateway-messages.ts";
-import type { Log } from "../../node/runtime/log.ts";
+import type { Log } from "../../node/runtime/base/log.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
 import type { LocalNode } from "../etcd/server/local-node.ts";
 import type { OnRefused } from "../http-api/access/connection-refusal.ts";

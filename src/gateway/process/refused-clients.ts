@@ -1,6 +1,6 @@
 import type { Clock } from "../../core/base/seams.ts";
 import type { Api } from "../../core/wire/health-messages.ts";
-import type { Log } from "../../node/runtime/log.ts";
+import type { Log } from "../../node/runtime/base/log.ts";
 import type { OnRefused } from "../http-api/access/connection-refusal.ts";
 
 const PERIOD_MS = 60_000;

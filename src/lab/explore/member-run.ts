@@ -17,7 +17,7 @@ import type { Membership } from "../../core/paxos/membership/membership.ts";
 import type { Message, PreVoteMessage, PromiseMessage } from "../../core/paxos/messages.ts";
 import { Replica } from "../../core/paxos/replica.ts";
 import { MEMBERSHIP_CODEC } from "../../core/wire/members/membership-codec.ts";
-import type { StepObserver } from "../../node/runtime/step.ts";
+import type { StepObserver } from "../../node/runtime/base/step.ts";
 import { recoveredLog } from "../../node/storage/log/log-group.ts";
 import type { LogImage } from "../oracles/log-image.ts";
 import { hasCountedVotes } from "../oracles/protocol/counted-votes.ts";

@@ -7,7 +7,7 @@ import type { Batch, Command, Result } from "../../core/kv/command.ts";
 import { keyText } from "../../core/kv/key-text.ts";
 import { encodeOperation } from "../../core/wire/commands/operation-codec.ts";
 import type { Reply } from "../../core/wire/reply-messages.ts";
-import { SHORTENED_STEP_KEYS_MIN } from "../../node/runtime/space/deletes.ts";
+import { SHORTENED_STEP_KEYS_MIN } from "../../node/runtime/writes/deletes.ts";
 import { getOrSet } from "../maps.ts";
 import { Compactions } from "./compaction.ts";
 import { equalData } from "./equal-data.ts";

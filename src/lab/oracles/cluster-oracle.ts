@@ -2,7 +2,7 @@ import { type NodeId, ROOT_GROUP, type Slot } from "../../core/base/ids.ts";
 import type { Value } from "../../core/paxos/value.ts";
 import { decodeBatch } from "../../core/wire/commands/command-codec.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
-import type { Step } from "../../node/runtime/step.ts";
+import type { Step } from "../../node/runtime/base/step.ts";
 import { Answers } from "./answers.ts";
 import { ApiAnswers } from "./api-answers.ts";
 import { ClusterTimeOracle } from "./cluster-time.ts";

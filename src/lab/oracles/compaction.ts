@@ -1,5 +1,5 @@
 import type { Operation } from "../../core/kv/command.ts";
-import type { HistoryWindow } from "../../node/runtime/requests/writes/compaction.ts";
+import type { HistoryWindow } from "../../node/runtime/base/node-options.ts";
 import type { MetaHistory } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 

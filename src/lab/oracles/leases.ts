@@ -1,5 +1,5 @@
 import { type Ballot, formatBallot } from "../../core/base/ids.ts";
-import type { Step } from "../../node/runtime/step.ts";
+import type { Step } from "../../node/runtime/base/step.ts";
 import { demand } from "./violation.ts";
 
 export interface LeasesOptions {

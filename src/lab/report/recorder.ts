@@ -12,7 +12,7 @@ import {
   TRACE_VERSION,
   type TraceLine,
 } from "../../node/recorder/trace-line.ts";
-import type { Step } from "../../node/runtime/step.ts";
+import type { Step } from "../../node/runtime/base/step.ts";
 import type { SimulationObserver } from "../simulation.ts";
 import type { TraceEvent } from "../trace.ts";
 import { payloadName } from "../world/payload-names.ts";

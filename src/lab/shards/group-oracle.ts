@@ -4,7 +4,7 @@ import type { Batch } from "../../core/kv/command.ts";
 import type { ChosenEntry } from "../../core/paxos/effects.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { decodeBatch } from "../../core/wire/commands/command-codec.ts";
-import type { Step } from "../../node/runtime/step.ts";
+import type { Step } from "../../node/runtime/base/step.ts";
 import { ClusterTimeOracle } from "../oracles/cluster-time.ts";
 import { Compactions } from "../oracles/compaction.ts";
 import { EarlyExpiryOracle } from "../oracles/early-expiry.ts";

@@ -1,5 +1,5 @@
 import { Fifo } from "../../core/transport/fifo.ts";
-import { PASS_DATAGRAMS } from "../../node/runtime/datagram-queue.ts";
+import { PASS_DATAGRAMS } from "../../node/runtime/loop/datagram-queue.ts";
 import type { Scheduler } from "./scheduler.ts";
 
 type Action = () => void;

@@ -5,7 +5,7 @@ import { Endpoint } from "../../core/transport/endpoint.ts";
 import type { Credentials } from "../../core/transport/handshake/keyring.ts";
 import { KEY_LIFETIME } from "../../core/transport/packets/cipher-protection.ts";
 import type { TransportFactory } from "../../core/transport/service.ts";
-import type { NodeKeys } from "../../node/runtime/access/node-keys.ts";
+import type { NodeKeys } from "../../node/runtime/base/node-keys.ts";
 
 /** Short enough that both ends of a link rekey constantly, including while packets are lost or delayed. */
 const SHORT_LIFETIME = { ...KEY_LIFETIME, packets: 200, ms: 3000 };

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../core/base/ids.ts";
-import type { Step } from "../../node/runtime/step.ts";
+import type { Step } from "../../node/runtime/base/step.ts";
 import type { LogImage } from "../oracles/log-image.ts";
 
 /** Messages that a member sends only after its promise for their ballot is durable. */

@@ -1,5 +1,5 @@
 import { ELECTION_TIMEOUT_MS, ELECTION_TIMEOUT_MS_MIN } from "../../core/base/limits.ts";
-import { type NodeOptions, WASTE, type WasteBounds } from "../../node/runtime/node-deps.ts";
+import { type NodeOptions, WASTE, type WasteBounds } from "../../node/runtime/base/node-options.ts";
 import { SIZES, type Sizes } from "../../node/storage/sizes.ts";
 import { CHANGE_KINDS, COMMONNESS } from "../workload/drawn-change.ts";
 import type { Workload } from "../workload/workload.ts";

@@ -6,7 +6,7 @@ import type { StoredPrincipal } from "../../core/kv/access/principals.ts";
 import type { Alarm } from "../../core/wire/alarm.ts";
 import type { Api, ListenerReport } from "../../core/wire/health-messages.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
-import type { Log } from "../runtime/log.ts";
+import type { Log } from "../runtime/base/log.ts";
 import type { EtcdConfig } from "../settings/etcd-config.ts";
 import type { HttpConfig } from "../settings/http-config.ts";
 

@@ -11,7 +11,7 @@ import { formatEndpoint, isLoopback } from "../../core/base/text/endpoint-text.t
 import { VERSION } from "../../core/base/version.ts";
 import { APIS, type ListenerReport } from "../../core/wire/health-messages.ts";
 import { SocketStream } from "../../system/io/socket-stream.ts";
-import type { Log } from "../runtime/log.ts";
+import type { Log } from "../runtime/base/log.ts";
 import type { KvdNode } from "../runtime/node.ts";
 import {
   type Answers,

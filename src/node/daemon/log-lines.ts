@@ -1,6 +1,6 @@
 import { type Logger, pino } from "pino";
-import type { Log, LogFields, LogLevel } from "../runtime/log.ts";
-import { type LOG_FORMATS, LOG_LEVELS } from "../runtime/log.ts";
+import type { Log, LogFields, LogLevel } from "../runtime/base/log.ts";
+import { type LOG_FORMATS, LOG_LEVELS } from "../runtime/base/log.ts";
 
 /** The priorities of syslog and the journal: sd-daemon(3). */
 const PRIORITIES: Readonly<Record<LogLevel, number>> = { debug: 7, info: 6, warning: 4, error: 3 };

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { PerformanceObserver } from "node:perf_hooks";
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { libc } from "../../system/io/kernel/libc.ts";
-import type { Log } from "../runtime/log.ts";
+import type { Log } from "../runtime/base/log.ts";
 
 /**
  * The size of each young-generation semi-space. Under load Node 20 would let them grow to 16 MiB, and Node 24 to 32 or

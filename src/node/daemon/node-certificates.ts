@@ -19,8 +19,8 @@ import {
   isExpired,
   isSignedBy,
 } from "../../system/io/certificates.ts";
-import type { Log } from "../runtime/log.ts";
-import type { CertificateFile } from "../runtime/node-deps.ts";
+import type { Log } from "../runtime/base/log.ts";
+import type { CertificateFile } from "../runtime/base/node-deps.ts";
 import type { Config } from "../settings/config.ts";
 import { type ClientTrust, trustText } from "../settings/inherited.ts";
 import { TLS_MARKER_FILE, type TlsPaths, tlsOf } from "../settings/tls-config.ts";

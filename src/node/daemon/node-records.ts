@@ -1,7 +1,7 @@
 import { VERSION } from "../../core/base/version.ts";
 import { Recorder } from "../recorder/recorder.ts";
-import type { Log } from "../runtime/log.ts";
-import type { NodeDeps } from "../runtime/node-deps.ts";
+import type { Log } from "../runtime/base/log.ts";
+import type { NodeDeps } from "../runtime/base/node-deps.ts";
 import type { Config } from "../settings/config.ts";
 import type { Identity } from "../storage/storage.ts";
 import { leaveCapture } from "./fault-file.ts";

@@ -1,7 +1,7 @@
 import { closeSync, openSync } from "node:fs";
 import { isatty } from "node:tty";
 import { onSignals } from "../../system/processes/signals.ts";
-import type { Log } from "../runtime/log.ts";
+import type { Log } from "../runtime/base/log.ts";
 
 /** Resolves with the first signal that stops the daemon. A second one exits immediately, with code 0. */
 export function stopSignal(): Promise<NodeJS.Signals> {

@@ -4,8 +4,8 @@ import type { Clock, Crypto } from "../../core/base/seams.ts";
 import { VERSION } from "../../core/base/version.ts";
 import { StepTrace } from "../recorder/step-trace.ts";
 import { TRACE_VERSION } from "../recorder/trace-line.ts";
-import type { Log } from "../runtime/log.ts";
-import type { Step } from "../runtime/step.ts";
+import type { Log } from "../runtime/base/log.ts";
+import type { Step } from "../runtime/base/step.ts";
 import type { Identity } from "../storage/storage.ts";
 import { TraceFile } from "./trace-file.ts";
 

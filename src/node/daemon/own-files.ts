@@ -4,7 +4,7 @@
 import { accessSync, type BigIntStats, constants, statSync } from "node:fs";
 import { join } from "node:path";
 import { machineLimitOf } from "../../core/base/machine-limit.ts";
-import type { NodeKeys } from "../runtime/access/node-keys.ts";
+import type { NodeKeys } from "../runtime/base/node-keys.ts";
 import { readNodeKeys } from "../settings/directory-security.ts";
 import { formatNodeKeys } from "../settings/node-keys-text.ts";
 import { writeSecrets } from "../storage/directory/text-files.ts";

@@ -2,8 +2,8 @@ import { z } from "zod";
 import { fromHex, toHex } from "../../core/base/bytes.ts";
 import { VERIFIER_BYTES } from "../../core/base/limits.ts";
 import { ROLES } from "../../core/kv/access/principal.ts";
-import type { CopiedPrincipals, PrincipalsFile } from "../runtime/access/known-principals.ts";
-import type { Log } from "../runtime/log.ts";
+import type { Log } from "../runtime/base/log.ts";
+import type { CopiedPrincipals, PrincipalsFile } from "../runtime/base/node-deps.ts";
 import { readPrincipals, writePrincipals } from "../storage/directory/text-files.ts";
 
 const FORMAT = 1;

@@ -29,12 +29,12 @@ import {
 } from "../../system/io/udp-network.ts";
 import { fragmentedPackets, unfragmentedBytes } from "../../system/io/unfragmented-bytes.ts";
 import { withoutLocalhost } from "../../system/text/listen-address.ts";
-import type { LocalPrincipal } from "../runtime/access/node-keys.ts";
-import type { Log } from "../runtime/log.ts";
-import { type MovedMember, ownMember, placeOf } from "../runtime/members/roster.ts";
+import type { Log } from "../runtime/base/log.ts";
+import type { NodeDeps } from "../runtime/base/node-deps.ts";
+import type { LocalPrincipal } from "../runtime/base/node-keys.ts";
+import { type MovedMember, ownMember, placeOf } from "../runtime/base/roster.ts";
 import { KvdNode } from "../runtime/node.ts";
-import type { NodeDeps } from "../runtime/node-deps.ts";
-import { RESULTS_BYTES_MAX } from "../runtime/requests/writes/result-budget.ts";
+import { RESULTS_BYTES_MAX } from "../runtime/requests/result-budget.ts";
 import type { Config } from "../settings/config.ts";
 import { writeContact } from "../settings/contact.ts";
 import { keysOf, refuseLostKeys } from "../settings/directory-security.ts";

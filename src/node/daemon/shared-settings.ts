@@ -2,7 +2,7 @@ import { knownMetrics, type MetricEntry } from "../../core/base/metrics.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { isLoopback } from "../../core/base/text/endpoint-text.ts";
 import { showDuration } from "../../system/text/duration.ts";
-import type { NodeKeys } from "../runtime/access/node-keys.ts";
+import type { NodeKeys } from "../runtime/base/node-keys.ts";
 import type { Config } from "../settings/config.ts";
 import type { EtcdSetting } from "../settings/etcd-config.ts";
 import type { HttpConfig } from "../settings/http-config.ts";

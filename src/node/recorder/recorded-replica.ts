@@ -3,7 +3,7 @@ import type { Clock } from "../../core/base/seams.ts";
 import type { Effects, Input, ReplicaView } from "../../core/paxos/effects.ts";
 import type { LogEntry } from "../../core/paxos/log/log-reader.ts";
 import { Replica, type ReplicaDeps } from "../../core/paxos/replica.ts";
-import type { ReplicaArguments } from "../runtime/node-recorder.ts";
+import type { ReplicaArguments } from "../runtime/base/node-recorder.ts";
 import { EMPTY_LIST } from "./block-format.ts";
 import { checkpointOf } from "./checkpoint.ts";
 import type { ProtocolRecord } from "./records.ts";

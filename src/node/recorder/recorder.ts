@@ -4,8 +4,8 @@ import type { Clock, Crypto } from "../../core/base/seams.ts";
 import type { Replica } from "../../core/paxos/replica.ts";
 import type { LinkId } from "../../core/transport/service.ts";
 import type { Request } from "../../core/wire/request-messages.ts";
-import type { Log } from "../runtime/log.ts";
-import type { AnswerObserver, NodeRecorder, ReplicaArguments } from "../runtime/node-recorder.ts";
+import type { Log } from "../runtime/base/log.ts";
+import type { AnswerObserver, NodeRecorder, ReplicaArguments } from "../runtime/base/node-recorder.ts";
 import type { Identity } from "../storage/storage.ts";
 import {
   type ByTape,

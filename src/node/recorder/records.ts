@@ -1,6 +1,6 @@
 import type { GroupId, Slot } from "../../core/base/ids.ts";
 import type { Input } from "../../core/paxos/effects.ts";
-import type { Step } from "../runtime/step.ts";
+import type { Step } from "../runtime/base/step.ts";
 import type { Checkpoint } from "./checkpoint.ts";
 import type { CommandFields } from "./command-fields.ts";
 

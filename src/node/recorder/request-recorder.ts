@@ -4,7 +4,7 @@ import type { LinkId } from "../../core/transport/service.ts";
 import { decodeCommand } from "../../core/wire/commands/command-codec.ts";
 import type { ReplyBody } from "../../core/wire/reply-messages.ts";
 import type { Request } from "../../core/wire/request-messages.ts";
-import type { AnswerObserver } from "../runtime/node-recorder.ts";
+import type { AnswerObserver } from "../runtime/base/node-recorder.ts";
 import { type CommandFields, commandFields, commandsIn, printableKey } from "./command-fields.ts";
 import type { Sighting, TapeRecords } from "./records.ts";
 import { Sample } from "./sample.ts";

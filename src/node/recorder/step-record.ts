@@ -3,7 +3,7 @@ import type { Crypto } from "../../core/base/seams.ts";
 import type { Input, Notice, ReplicaView, Write } from "../../core/paxos/effects.ts";
 import type { LogEntry } from "../../core/paxos/log/log-reader.ts";
 import type { Message, SlotReport } from "../../core/paxos/messages.ts";
-import type { Step } from "../runtime/step.ts";
+import type { Step } from "../runtime/base/step.ts";
 import type { Json, JsonObject, StepLine } from "./trace-line.ts";
 
 /** Byte strings up to this length are recorded in full; longer ones only as a length and checksum. */

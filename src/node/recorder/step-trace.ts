@@ -1,5 +1,5 @@
 import type { ReplicaView } from "../../core/paxos/effects.ts";
-import type { Step } from "../runtime/step.ts";
+import type { Step } from "../runtime/base/step.ts";
 import { recordStep, type StepRecorderOptions } from "./step-record.ts";
 import { encodeTraceLine, type StepLine, TRACE_LINE_BYTES_MAX } from "./trace-line.ts";
 

@@ -1,15 +1,15 @@
 import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
 import type { SnapshotStorage } from "../storage/snapshot.ts";
-import type { GroupClock } from "./cluster-clock.ts";
-import type { Consensus } from "./consensus.ts";
-import type { AlarmScope } from "./health/alarms.ts";
-import type { Roster } from "./members/roster.ts";
+import type { Roster } from "./base/roster.ts";
+import { Compaction } from "./history/compaction.ts";
+import type { AlarmScope } from "./metrics/alarms.ts";
 import type { NodeContext } from "./node-context.ts";
-import { Replies, type ReplyHead } from "./replies.ts";
-import { Compaction } from "./requests/writes/compaction.ts";
-import { Proposals } from "./requests/writes/proposals.ts";
+import type { GroupClock } from "./replica/cluster-clock.ts";
+import type { Consensus } from "./replica/consensus.ts";
+import { Replies, type ReplyHead } from "./replies/replies.ts";
 import { MemberSpace } from "./space/member-space.ts";
 import type { State } from "./state/state.ts";
+import { Proposals } from "./writes/proposals.ts";
 
 /** Group components that are created first, because links and permissions depend on the root group's. */
 export interface GroupCore {

@@ -7,20 +7,21 @@ import type { LinkId, TransportService } from "../../core/transport/service.ts";
 import type { Identity } from "../storage/storage.ts";
 import type { LinkRights } from "./access/link-rights.ts";
 import type { LinkSources } from "./access/link-sources.ts";
-import type { NodeKeyring } from "./access/node-keyring.ts";
 import type { Refusals } from "./access/refusals.ts";
-import type { CommitQueue } from "./commit-queue.ts";
-import type { RootQuiescence } from "./groups/root-quiescence.ts";
-import type { Alarms } from "./health/alarms.ts";
-import type { Counters } from "./health/counters.ts";
-import type { Load } from "./health/load.ts";
-import type { Measures } from "./health/measures.ts";
+import type { CommitQueue } from "./base/commit-queue.ts";
+import type { NodeDeps } from "./base/node-deps.ts";
+import type { NodeOptions } from "./base/node-options.ts";
+import type { Roster } from "./base/roster.ts";
+import type { NodeKeyring } from "./keys/node-keyring.ts";
 import type { Survey } from "./leading/survey.ts";
-import type { Roster } from "./members/roster.ts";
-import type { NodeDeps, NodeOptions } from "./node-deps.ts";
-import type { AuditNotes } from "./requests/audit-notes.ts";
-import type { ResultLevels } from "./requests/writes/result-levels.ts";
+import type { RootQuiescence } from "./members/root-quiescence.ts";
+import type { Alarms } from "./metrics/alarms.ts";
+import type { Counters } from "./metrics/counters.ts";
+import type { Load } from "./metrics/load.ts";
+import type { Measures } from "./metrics/measures.ts";
+import type { AuditNotes } from "./replica/audit-notes.ts";
 import type { Space } from "./space/space.ts";
+import type { ResultLevels } from "./writes/result-levels.ts";
 
 /**
  * The context shared by a node's components. Each takes this context, plus its direct dependencies as further

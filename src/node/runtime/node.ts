@@ -11,36 +11,37 @@ import type { TransportService } from "../../core/transport/service.ts";
 import { encodeCommand } from "../../core/wire/commands/command-codec.ts";
 import type { ReplyBody } from "../../core/wire/reply-messages.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
-import { KnownPrincipals, PrincipalsCopy } from "./access/known-principals.ts";
 import { LinkLifetimes } from "./access/link-lifetimes.ts";
 import { LinkRights } from "./access/link-rights.ts";
 import { LinkSources } from "./access/link-sources.ts";
-import { NodeKeyring } from "./access/node-keyring.ts";
 import { Refusals } from "./access/refusals.ts";
-import { ClusterClock } from "./cluster-clock.ts";
-import { CommitQueue } from "./commit-queue.ts";
-import { Consensus } from "./consensus.ts";
-import { Group } from "./group.ts";
+import { CommitQueue } from "./base/commit-queue.ts";
+import type { NodeDeps } from "./base/node-deps.ts";
+import type { NodeOptions } from "./base/node-options.ts";
+import { ownMember, Roster } from "./base/roster.ts";
+import { Group } from "./groups/group.ts";
 import { Groups } from "./groups/groups.ts";
-import { RootQuiescence } from "./groups/root-quiescence.ts";
-import { type AlarmScope, Alarms } from "./health/alarms.ts";
-import { Counters } from "./health/counters.ts";
-import { Load } from "./health/load.ts";
-import { Measures } from "./health/measures.ts";
 import { Status } from "./health/status.ts";
+import { KnownPrincipals, PrincipalsCopy } from "./keys/known-principals.ts";
+import { NodeKeyring } from "./keys/node-keyring.ts";
 import { Survey } from "./leading/survey.ts";
-import { Loop } from "./loop.ts";
+import { Loop } from "./loop/loop.ts";
 import type { MemberRecords } from "./members/backup-principal.ts";
 import { Members } from "./members/members.ts";
-import { ownMember, Roster } from "./members/roster.ts";
+import { RootQuiescence } from "./members/root-quiescence.ts";
+import { type AlarmScope, Alarms } from "./metrics/alarms.ts";
+import { Counters } from "./metrics/counters.ts";
+import { Load } from "./metrics/load.ts";
+import { Measures } from "./metrics/measures.ts";
 import type { NodeContext } from "./node-context.ts";
-import type { NodeDeps, NodeOptions } from "./node-deps.ts";
-import { AuditNotes } from "./requests/audit-notes.ts";
+import { AuditNotes } from "./replica/audit-notes.ts";
+import { ClusterClock } from "./replica/cluster-clock.ts";
+import { Consensus } from "./replica/consensus.ts";
 import { Relay } from "./requests/relay.ts";
 import { Router } from "./requests/router.ts";
-import { ResultLevels } from "./requests/writes/result-levels.ts";
 import { Space } from "./space/space.ts";
 import { State } from "./state/state.ts";
+import { ResultLevels } from "./writes/result-levels.ts";
 
 /** Ten thousand clients, and some capacity for members and operators. */
 const LINKS_MAX = 10_240;
@@ -347,7 +348,7 @@ function openHealth(
   const counters = new Counters();
   const alarms = new Alarms(ownMember(storage.identity).name, log);
   const space = new Space(options.space, clock, alarms, disk);
-  const measures = new Measures(deps, space, storage.snapshots(ROOT_GROUP), options.settings ?? new Map());
+  const measures = new Measures(deps, options.settings ?? new Map());
   return {
     counters,
     alarms,

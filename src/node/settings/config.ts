@@ -23,11 +23,10 @@ import { PROBLEMS_MAX, readYaml } from "../../system/files/yaml-file.ts";
 import { listenAddress } from "../../system/text/listen-address.ts";
 import { pathFlaw } from "../../system/text/path-text.ts";
 import type { RecorderSettings } from "../recorder/recorder.ts";
-import { LOG_FORMATS, LOG_LEVELS } from "../runtime/log.ts";
-import type { SnapshotPeriod } from "../runtime/node-deps.ts";
-import { HISTORY_WINDOW, type HistoryWindow } from "../runtime/requests/writes/compaction.ts";
-import type { SpaceLimits } from "../runtime/space/room.ts";
-import { SNAPSHOT_PERIOD } from "../runtime/state/snapshots/snapshot-maker.ts";
+import { LOG_FORMATS, LOG_LEVELS } from "../runtime/base/log.ts";
+import type { HistoryWindow, SnapshotPeriod, SpaceLimits } from "../runtime/base/node-options.ts";
+import { HISTORY_WINDOW } from "../runtime/history/compaction.ts";
+import { SNAPSHOT_PERIOD } from "../runtime/snapshots/snapshot-maker.ts";
 import {
   CLIENT_CERT_RULES,
   type EtcdSetting,

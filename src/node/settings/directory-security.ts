@@ -5,7 +5,7 @@ import { ProgramError, usageError } from "../../core/base/program-error.ts";
 import type { Member } from "../../core/paxos/membership/membership.ts";
 import { readOwned } from "../../system/files/owner.ts";
 import { readPrivateFile } from "../../system/io/private-file.ts";
-import type { NodeKeys } from "../runtime/access/node-keys.ts";
+import type { NodeKeys } from "../runtime/base/node-keys.ts";
 import { NOTHING_THERE_ADVICE, REJOIN_ADVICE } from "../storage/directory/data-directory-error.ts";
 import { secretsPath } from "../storage/directory/text-files.ts";
 import { LOG_DIRECTORY } from "../storage/format/schema.ts";

@@ -2,7 +2,7 @@ import { stringify } from "yaml";
 import { z } from "zod";
 import { formatEndpoint, parseEndpoint } from "../../core/base/text/endpoint-text.ts";
 import { parseYaml } from "../../system/files/yaml-file.ts";
-import type { MovedMember } from "../runtime/members/roster.ts";
+import type { MovedMember } from "../runtime/base/roster.ts";
 
 const endpoint = () =>
   z.string().transform((text, context) => {

@@ -8,7 +8,7 @@ import type { Member, Membership } from "../../core/paxos/membership/membership.
 import { memberOf } from "../../core/paxos/membership/membership-step.ts";
 import { decodeMembership, encodeMembership } from "../../core/wire/members/membership-codec.ts";
 import { parseYaml, unknownFormat } from "../../system/files/yaml-file.ts";
-import type { NodeKeys } from "../runtime/access/node-keys.ts";
+import type { NodeKeys } from "../runtime/base/node-keys.ts";
 import { INHERITED, type Inherited } from "./inherited.ts";
 import { KEYS_SCHEMA, keysBody, nodeKeysOf } from "./node-keys-text.ts";
 

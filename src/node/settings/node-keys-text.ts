@@ -5,7 +5,7 @@ import { NODE_ID_MAX, nodeId } from "../../core/base/ids.ts";
 import { KEY_BYTES } from "../../core/base/seams.ts";
 import { parseYaml } from "../../system/files/yaml-file.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
-import type { NodeKeys } from "../runtime/access/node-keys.ts";
+import type { NodeKeys } from "../runtime/base/node-keys.ts";
 
 const FORMAT = 1;
 /** Old keys are kept while handshakes may still use them. */

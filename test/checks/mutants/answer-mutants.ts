@@ -6,13 +6,13 @@ import * as call from "../../../src/core/calls/call.ts";
 import * as bindings from "../../../src/core/kv/exactly-once/bindings.ts";
 import { PastRecord } from "../../../src/core/kv/history/past-record.ts";
 import { Machine } from "../../../src/core/kv/machine.ts";
-import { Replies } from "../../../src/node/runtime/replies.ts";
-import { Queries } from "../../../src/node/runtime/requests/queries.ts";
-import { Reads } from "../../../src/node/runtime/requests/reads/reads.ts";
-import { Staleness } from "../../../src/node/runtime/requests/reads/staleness.ts";
-import * as historyScan from "../../../src/node/runtime/requests/watches/history-scan.ts";
-import type { RowSummaries } from "../../../src/node/runtime/requests/watches/row-summaries.ts";
-import { WatchPage } from "../../../src/node/runtime/requests/watches/watch-page.ts";
+import { Queries } from "../../../src/node/runtime/groups/queries.ts";
+import { Reads } from "../../../src/node/runtime/reads/reads.ts";
+import { Staleness } from "../../../src/node/runtime/reads/staleness.ts";
+import { Replies } from "../../../src/node/runtime/replies/replies.ts";
+import * as historyScan from "../../../src/node/runtime/watches/history-scan.ts";
+import type { RowSummaries } from "../../../src/node/runtime/watches/row-summaries.ts";
+import { WatchPage } from "../../../src/node/runtime/watches/watch-page.ts";
 import { during, override } from "../../framework/override.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
 
@@ -22,7 +22,7 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
     name: "follower-reads-too-early",
     breaks: "a node answers a linearizable read before it has applied up to the index",
     invariants: [21],
-    detectors: [SWARM, testFile("node/runtime/requests/reads/reads")],
+    detectors: [SWARM, testFile("node/runtime/reads/reads")],
     apply() {
       override(Reads.prototype, "onOutcome", (onOutcome) => (id, index) => onOutcome(id, index && slot(1)));
     },
@@ -129,7 +129,7 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
     name: "watch-skips-at-install",
     breaks: "a waiting watch skips the first change that a snapshot has brought",
     invariants: [42],
-    detectors: [testFile("node/runtime/state/snapshots/snapshots")],
+    detectors: [testFile("node/runtime/snapshots/snapshots")],
     apply() {
       const isInstalling = during(Queries.prototype, "onInstalled");
       override(

@@ -22,7 +22,7 @@ export const AUDIT_MUTANTS: readonly Mutant[] = [
     name: "audit-forgets-source",
     breaks: "an entry does not name the address from which its request came",
     invariants: [],
-    detectors: [testFile("node/runtime/requests/audit-notes")],
+    detectors: [testFile("node/runtime/replica/audit-notes")],
     apply() {
       override(AuditTrail.prototype, "add", (add) => (note) => add({ ...note, source: "" }));
     },

@@ -7,17 +7,17 @@ import { Feed } from "../../../src/gateway/etcd/services/watch/feed.ts";
 import { Feeds } from "../../../src/gateway/etcd/services/watch/feeds.ts";
 import { RecentChanges } from "../../../src/gateway/etcd/services/watch/recent-changes.ts";
 import { NodePort } from "../../../src/gateway/port/node-port.ts";
-import { GatewayCall, GatewayPort } from "../../../src/node/runtime/requests/gateway-port.ts";
+import * as retention from "../../../src/node/runtime/history/retention.ts";
+import { GatewayCall, GatewayPort } from "../../../src/node/runtime/replies/gateway-port.ts";
 import { Router } from "../../../src/node/runtime/requests/router.ts";
-import { EtcdUpkeep } from "../../../src/node/runtime/requests/writes/etcd-upkeep.ts";
-import * as retention from "../../../src/node/runtime/requests/writes/retention.ts";
+import { EtcdUpkeep } from "../../../src/node/runtime/writes/etcd-upkeep.ts";
 import { override, overrideGetter } from "../../framework/override.ts";
 import { type Mutant, testFile } from "./mutant.ts";
 
 const STREAM = { invariants: [], detectors: [testFile("gateway/etcd/services/watch/stream")] };
 const SERVER = { invariants: [], detectors: [testFile("gateway/etcd/server/listener-grpc.long")] };
 const RIGHTS = { invariants: [49], detectors: [testFile("lab/rights-trial")] };
-const UPKEEP = { invariants: [], detectors: [testFile("node/runtime/requests/writes/etcd-upkeep")] };
+const UPKEEP = { invariants: [], detectors: [testFile("node/runtime/writes/etcd-upkeep")] };
 
 /** The promises of the etcd API to watches and leases. */
 export const ETCD_API_MUTANTS: readonly Mutant[] = [
@@ -148,7 +148,7 @@ export const ETCD_API_MUTANTS: readonly Mutant[] = [
     name: "door-history-ages",
     breaks: "age discards the revision at which a quiet watch would resume",
     invariants: [],
-    detectors: [testFile("node/runtime/requests/writes/retention")],
+    detectors: [testFile("node/runtime/history/retention")],
     apply: () =>
       override(retention, "needsOf", (needsOf) => (context) => ({
         ...needsOf(context),

@@ -6,8 +6,8 @@ import { SentPackets } from "../../../src/core/transport/delivery/retransmit.ts"
 import { SlidingWindow } from "../../../src/core/transport/delivery/sliding-window.ts";
 import { Link } from "../../../src/core/transport/link.ts";
 import * as requestRights from "../../../src/core/wire/request-rights.ts";
+import { Roster } from "../../../src/node/runtime/base/roster.ts";
 import { PeerDisks } from "../../../src/node/runtime/members/peer-disks.ts";
-import { Roster } from "../../../src/node/runtime/members/roster.ts";
 import * as selfTest from "../../../src/system/io/cipher-self-test.ts";
 import { NodeAead } from "../../../src/system/io/ciphers.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";

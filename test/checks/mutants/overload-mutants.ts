@@ -3,10 +3,10 @@ import { FairQueue } from "../../../src/core/admission/fair-queue.ts";
 import { Intake } from "../../../src/core/admission/intake.ts";
 import { Share } from "../../../src/core/admission/share.ts";
 import { Window } from "../../../src/core/admission/window.ts";
-import { LateAccepts } from "../../../src/node/runtime/members/late-accepts.ts";
+import { Reads } from "../../../src/node/runtime/reads/reads.ts";
+import { LateAccepts } from "../../../src/node/runtime/replication/late-accepts.ts";
+import { GatewayCall } from "../../../src/node/runtime/replies/gateway-port.ts";
 import { AdmissionControl } from "../../../src/node/runtime/requests/admission-control.ts";
-import { GatewayCall } from "../../../src/node/runtime/requests/gateway-port.ts";
-import { Reads } from "../../../src/node/runtime/requests/reads/reads.ts";
 import { WaitNotices } from "../../../src/node/runtime/requests/wait-notices.ts";
 import { override, overrideGetter } from "../../framework/override.ts";
 import { type Mutant, testFile } from "./mutant.ts";
@@ -83,7 +83,7 @@ const RULES: readonly Omit<Mutant, "invariants">[] = [
   {
     name: "late-follower-must-fetch",
     breaks: "a leader withdraws each Accept as soon as its slot is chosen",
-    detectors: [testFile("node/runtime/members/late-accepts")],
+    detectors: [testFile("node/runtime/replication/late-accepts")],
     apply: () => override(LateAccepts.prototype, "firstInGrace", () => () => undefined),
   },
   {

@@ -10,7 +10,7 @@ import type { Message } from "../../../src/core/paxos/messages.ts";
 import { Outbox } from "../../../src/core/paxos/outbox.ts";
 import { Replica } from "../../../src/core/paxos/replica.ts";
 import { NOOP } from "../../../src/core/paxos/value.ts";
-import { CommitQueue } from "../../../src/node/runtime/commit-queue.ts";
+import { CommitQueue } from "../../../src/node/runtime/base/commit-queue.ts";
 import { during, override, silence } from "../../framework/override.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 
@@ -148,7 +148,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     name: "statement-not-held",
     breaks: "a message without a write of its own leaves before the earlier write that it reports",
     invariants: [8],
-    detectors: [SWARM, testFile("node/runtime/commit-queue")],
+    detectors: [SWARM, testFile("node/runtime/base/commit-queue")],
     apply() {
       override(
         CommitQueue.prototype,

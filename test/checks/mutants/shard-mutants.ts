@@ -20,13 +20,13 @@ import { PageMaker } from "../../../src/core/kv/shards/page-maker.ts";
 import * as plans from "../../../src/core/kv/shards/plans.ts";
 import * as walk from "../../../src/core/kv/shards/walk.ts";
 import * as refusals from "../../../src/core/kv/shards/write-refusal.ts";
-import { ClusterClock } from "../../../src/node/runtime/cluster-clock.ts";
-import { CommitQueue } from "../../../src/node/runtime/commit-queue.ts";
+import { CommitQueue } from "../../../src/node/runtime/base/commit-queue.ts";
 import { BorrowedClock } from "../../../src/node/runtime/groups/borrowed-clock.ts";
 import { Groups } from "../../../src/node/runtime/groups/groups.ts";
 import { LeaderPlacement } from "../../../src/node/runtime/leading/leader-placement.ts";
-import * as shardReads from "../../../src/node/runtime/requests/reads/shard-reads.ts";
-import { ProposalOrder } from "../../../src/node/runtime/requests/writes/proposal-order.ts";
+import * as shardReads from "../../../src/node/runtime/reads/shard-reads.ts";
+import { ClusterClock } from "../../../src/node/runtime/replica/cluster-clock.ts";
+import { ProposalOrder } from "../../../src/node/runtime/writes/proposal-order.ts";
 import { override, overrideGetter } from "../../framework/override.ts";
 import { type Detector, explorer, type Mutant, SHARD_SWARM, testFile } from "./mutant.ts";
 

@@ -5,14 +5,14 @@ import { ReadIndex } from "../../../src/core/paxos/leader/read-index.ts";
 import { Learner } from "../../../src/core/paxos/log/learner.ts";
 import { Log } from "../../../src/core/paxos/log/log.ts";
 import { QuorumSystem } from "../../../src/core/paxos/membership/quorum.ts";
-import { Consensus } from "../../../src/node/runtime/consensus.ts";
-import { WaitingReads } from "../../../src/node/runtime/requests/reads/waiting-reads.ts";
-import * as awaitedSlots from "../../../src/node/runtime/requests/writes/awaited-slots.ts";
-import * as forwardedWrites from "../../../src/node/runtime/requests/writes/forwarded-writes.ts";
+import { WaitingReads } from "../../../src/node/runtime/reads/waiting-reads.ts";
+import { Consensus } from "../../../src/node/runtime/replica/consensus.ts";
+import * as awaitedSlots from "../../../src/node/runtime/writes/awaited-slots.ts";
+import * as forwardedWrites from "../../../src/node/runtime/writes/forwarded-writes.ts";
 import { during, override, overrideGetter } from "../../framework/override.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 
-const DISTANT_CLUSTER = testFile("node/runtime/requests/writes/forwarded-writes");
+const DISTANT_CLUSTER = testFile("node/runtime/writes/forwarded-writes");
 /** For rules that only about one seed in twenty tests. */
 const LONG_SWARM = { kind: "swarm", seeds: 200 } as const;
 

@@ -11,8 +11,8 @@ import { Machine } from "../../../src/core/kv/machine.ts";
 import { Generation } from "../../../src/core/kv/memtable/generation.ts";
 import * as clearRange from "../../../src/core/kv/operations/clear-range.ts";
 import * as condition from "../../../src/core/kv/operations/condition.ts";
-import * as hiddenSteps from "../../../src/node/runtime/requests/reads/hidden-steps.ts";
-import { Compaction } from "../../../src/node/runtime/requests/writes/compaction.ts";
+import { Compaction } from "../../../src/node/runtime/history/compaction.ts";
+import * as hiddenSteps from "../../../src/node/runtime/reads/hidden-steps.ts";
 import { State } from "../../../src/node/runtime/state/state.ts";
 import { PinnedState } from "../../../src/node/storage/state/pinned-state.ts";
 import { ReplacedRecords } from "../../../src/node/storage/state/replaced-records.ts";
@@ -108,7 +108,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     name: "clearing-takes-newer-keys",
     breaks: "the later steps of a range delete also remove keys that were written after it",
     invariants: [22],
-    detectors: [testFile("node/runtime/clearing.long"), SWARM],
+    detectors: [testFile("node/runtime/groups/clearing.long"), SWARM],
     apply() {
       override(clearings, "covers", (covers) => (one, key) => covers(one, key, { modRevision: 0 }));
     },
@@ -117,7 +117,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     name: "covered-keys-are-read",
     breaks: "a range shows the keys that a range delete has yet to remove",
     invariants: [22],
-    detectors: [testFile("node/runtime/clearing.long"), SWARM],
+    detectors: [testFile("node/runtime/groups/clearing.long"), SWARM],
     apply() {
       override(clearings, "meetsClearing", () => () => false);
     },
@@ -126,7 +126,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     name: "past-shows-half-a-delete",
     breaks: "the history shows a late removal at its own revision, not at that of its range delete",
     invariants: [22],
-    detectors: [testFile("node/runtime/clearing.long"), SWARM, SHARD_SWARM],
+    detectors: [testFile("node/runtime/groups/clearing.long"), SWARM, SHARD_SWARM],
     apply() {
       override(changeRecord, "asInEffect", () => (change) => change);
     },
@@ -135,7 +135,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     name: "only-the-present-awaits-a-delete",
     breaks: "reads of a revision, and watches from now, do not wait for the steps of a range delete",
     invariants: [22],
-    detectors: [testFile("node/runtime/clearing.long"), SWARM, SHARD_SWARM],
+    detectors: [testFile("node/runtime/groups/clearing.long"), SWARM, SHARD_SWARM],
     apply() {
       override(
         hiddenSteps,
@@ -149,7 +149,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     name: "covered-key-is-overwritten",
     breaks: "a write finds the old record of a key that a range delete has yet to remove",
     invariants: [22],
-    detectors: [testFile("node/runtime/clearing.long"), SWARM],
+    detectors: [testFile("node/runtime/groups/clearing.long"), SWARM],
     apply() {
       override(clearRange, "removeNamed", () => function* () {});
     },

@@ -1,8 +1,8 @@
 import * as bytes from "../../../src/core/base/bytes.ts";
 import * as keyTexts from "../../../src/core/kv/key-text.ts";
 import { SimulatedEnvironment } from "../../../src/lab/disk/simulated-environment.ts";
-import { Deletes } from "../../../src/node/runtime/space/deletes.ts";
 import { Space } from "../../../src/node/runtime/space/space.ts";
+import { Deletes } from "../../../src/node/runtime/writes/deletes.ts";
 import type { Environment } from "../../../src/node/storage/disk.ts";
 import * as record from "../../../src/node/storage/format/record.ts";
 import { RowJoiner } from "../../../src/node/storage/format/snapshot-chunks.ts";

@@ -1,18 +1,18 @@
-import { Authorizer } from "../../../src/node/runtime/access/authorizer.ts";
-import { KnownPrincipals } from "../../../src/node/runtime/access/known-principals.ts";
 import { LinkRights } from "../../../src/node/runtime/access/link-rights.ts";
-import { PinnedKeys } from "../../../src/node/runtime/access/pinned-keys.ts";
-import { Group } from "../../../src/node/runtime/group.ts";
+import { Group } from "../../../src/node/runtime/groups/group.ts";
+import { KnownPrincipals } from "../../../src/node/runtime/keys/known-principals.ts";
+import { PinnedKeys } from "../../../src/node/runtime/keys/pinned-keys.ts";
 import { PeerDisks } from "../../../src/node/runtime/members/peer-disks.ts";
 import { PeerTrust } from "../../../src/node/runtime/members/peer-trust.ts";
-import { Proposals } from "../../../src/node/runtime/requests/writes/proposals.ts";
+import { Authorizer } from "../../../src/node/runtime/requests/authorizer.ts";
+import { Proposals } from "../../../src/node/runtime/writes/proposals.ts";
 import { override, overrideGetter } from "../../framework/override.ts";
 import { type Mutant, testFile } from "./mutant.ts";
 
 const TRIAL = testFile("lab/trust-trial.long");
 const NODES = { invariants: [51], detectors: [TRIAL] };
 const USERS = { invariants: [52], detectors: [TRIAL] };
-const AUTHORIZER = { invariants: [52], detectors: [testFile("node/runtime/access/authorizer")] };
+const AUTHORIZER = { invariants: [52], detectors: [testFile("node/runtime/requests/authorizer")] };
 
 /** Removal and revocation end access. */
 export const TRUST_MUTANTS: readonly Mutant[] = [

@@ -15,7 +15,7 @@ import { slot } from "../../../src/core/base/ids.ts";
 import type { ReadVote, Reply } from "../../../src/core/wire/reply-messages.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { CALM } from "../../../src/lab/world/simulated-network.ts";
-import { PLACE_MS, READERS_MAX } from "../../../src/node/runtime/requests/reads/read-votes.ts";
+import { PLACE_MS, READERS_MAX } from "../../../src/node/runtime/reads/read-votes.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 import { bal } from "../../framework/storage/storage-fixture.ts";
 

@@ -3,7 +3,7 @@ import type { RangeOptions } from "../../../src/client/options.ts";
 import type { GetReply } from "../../../src/client/replies.ts";
 import { text } from "../../../src/client/text.ts";
 import type { RangeItem } from "../../../src/core/wire/reply-messages.ts";
-import { Reads } from "../../../src/node/runtime/requests/reads/reads.ts";
+import { Reads } from "../../../src/node/runtime/reads/reads.ts";
 import { override, restoreOverrides } from "../../framework/override.ts";
 import { failureOf } from "../../framework/simulation/slow-cluster.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";

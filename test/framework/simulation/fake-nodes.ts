@@ -31,11 +31,11 @@ import { encodeHelloReply } from "../../../src/core/wire/members/hello-codec.ts"
 import type { OfferedSnapshot, Reply, ReplyBody } from "../../../src/core/wire/reply-messages.ts";
 import type { Request } from "../../../src/core/wire/request-messages.ts";
 import type { LeaderHint, NodeStatus } from "../../../src/core/wire/status-messages.ts";
-import type { Origin } from "../../../src/node/runtime/replies.ts";
-import { isPast, pastAnswer } from "../../../src/node/runtime/requests/reads/past-answer.ts";
-import { readAnswer } from "../../../src/node/runtime/requests/reads/read-answer.ts";
-import type { ReadRequest } from "../../../src/node/runtime/requests/reads/waiting-reads.ts";
-import { Watches } from "../../../src/node/runtime/requests/watches/watches.ts";
+import { isPast, pastAnswer } from "../../../src/node/runtime/reads/past-answer.ts";
+import { readAnswer } from "../../../src/node/runtime/reads/read-answer.ts";
+import type { ReadRequest } from "../../../src/node/runtime/reads/waiting-reads.ts";
+import type { Origin } from "../../../src/node/runtime/replies/replies.ts";
+import { Watches } from "../../../src/node/runtime/watches/watches.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 import { clusterFacts } from "../fixtures/cluster-facts.ts";
 import { fakeContext } from "../fixtures/fake-context.ts";

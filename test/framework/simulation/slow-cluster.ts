@@ -19,7 +19,7 @@ import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../../../src/lab/world/simulated-network.ts";
 import { type TransportWatcher, watchedTransport } from "../../../src/lab/world/watched-transport.ts";
 import { wiredMembers } from "../../../src/lab/world/wiring.ts";
-import type { NodeKeys } from "../../../src/node/runtime/access/node-keys.ts";
+import type { NodeKeys } from "../../../src/node/runtime/base/node-keys.ts";
 import { MemoryStream } from "./memory-stream.ts";
 
 /**

@@ -5,7 +5,7 @@ import type { Member } from "../../../src/lab/world/member.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { CALM } from "../../../src/lab/world/simulated-network.ts";
 import { drawPlan, FAULTS, type SwarmPlan } from "../../../src/lab/world/swarm-plan.ts";
-import { WASTE } from "../../../src/node/runtime/node-deps.ts";
+import { WASTE } from "../../../src/node/runtime/base/node-options.ts";
 import { settledPromises } from "../../../src/system/io/settled-promises.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 

@@ -2,7 +2,7 @@ import t from "tap";
 import { BALLOT_ZERO, type Ballot } from "../../../src/core/base/ids.ts";
 import { NO_EFFECTS } from "../../../src/core/paxos/outbox.ts";
 import { Leases } from "../../../src/lab/oracles/leases.ts";
-import type { Step } from "../../../src/node/runtime/step.ts";
+import type { Step } from "../../../src/node/runtime/base/step.ts";
 import { b } from "../../framework/fixtures/paxos.ts";
 
 const RATES = [0.5, 1, 1];

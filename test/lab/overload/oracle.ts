@@ -5,7 +5,7 @@ import { decodeReply, decodeRequest } from "../../../src/core/wire/client-codec.
 import { decodeBatch, decodeCommand } from "../../../src/core/wire/commands/command-codec.ts";
 import { demand } from "../../../src/lab/oracles/violation.ts";
 import type { TransportWatcher } from "../../../src/lab/world/watched-transport.ts";
-import type { Step } from "../../../src/node/runtime/step.ts";
+import type { Step } from "../../../src/node/runtime/base/step.ts";
 
 /** The fraction of its normal throughput that an overloaded cluster must sustain. */
 const RATE_PART_MIN = 0.8;

@@ -8,7 +8,7 @@ import type { ChosenEntry } from "../../../src/core/paxos/effects.ts";
 import { encodeBatch } from "../../../src/core/wire/commands/command-codec.ts";
 import { Ledger } from "../../../src/lab/shards/ledger.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
-import { OwnRequests } from "../../../src/node/runtime/requests/writes/encoded-command.ts";
+import { OwnRequests } from "../../../src/node/runtime/writes/encoded-command.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 
 const STAMP = {

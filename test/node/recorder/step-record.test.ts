@@ -4,7 +4,7 @@ import { type Ballot, ballot, nodeId, ROOT_GROUP, slot } from "../../../src/core
 import { recordStep } from "../../../src/node/recorder/step-record.ts";
 import { StepTrace } from "../../../src/node/recorder/step-trace.ts";
 import { parseTraceLine, TRACE_LINE_BYTES_MAX } from "../../../src/node/recorder/trace-line.ts";
-import type { Step } from "../../../src/node/runtime/step.ts";
+import type { Step } from "../../../src/node/runtime/base/step.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 import { fc } from "../../framework/fast-check.ts";
 import { step } from "../../framework/fixtures/steps.ts";

@@ -5,8 +5,8 @@ import { localError, ProgramError, usageError } from "../../../core/base/program
 import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import type { Member } from "../../../core/paxos/membership/membership.ts";
 import type { MemberStep, MembersView } from "../../../core/wire/member-messages.ts";
+import { isSameAddress } from "../../../node/runtime/base/roster.ts";
 import { memberNamed } from "../../../node/runtime/members/next-membership.ts";
-import { isSameAddress } from "../../../node/runtime/members/roster.ts";
 import { joinPlan, newKeyPair, nodeFileName } from "../../../node/settings/cluster-secrets.ts";
 import { formatNodeFile, type NodePlan, plannedMember } from "../../../node/settings/node-file.ts";
 import { outputFile } from "../../../system/files/output-file.ts";

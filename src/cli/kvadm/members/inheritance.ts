@@ -7,7 +7,7 @@ import { usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { formatEndpoint, isLoopback } from "../../../core/base/text/endpoint-text.ts";
 import type { Member } from "../../../core/paxos/membership/membership.ts";
-import { HISTORY_WINDOW } from "../../../node/runtime/requests/writes/compaction.ts";
+import { HISTORY_WINDOW } from "../../../node/runtime/history/compaction.ts";
 import { COPIED_SETTINGS } from "../../../node/settings/inheritance-table.ts";
 import { LIST_FILE, OWN_ADDRESS, REACHES, TRUST_FILE, trustIn } from "../../../node/settings/inherited.ts";
 import type { NodePlan } from "../../../node/settings/node-file.ts";

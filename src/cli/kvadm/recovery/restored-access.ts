@@ -1,7 +1,7 @@
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import { isUnrestricted } from "../../../core/kv/access/principal.ts";
-import type { NodeKeys } from "../../../node/runtime/access/node-keys.ts";
+import type { NodeKeys } from "../../../node/runtime/base/node-keys.ts";
 import { freeId } from "../../../node/settings/cluster-secrets.ts";
 import { plannedMember } from "../../../node/settings/node-file.ts";
 import {

@@ -6,7 +6,7 @@ import { newIncarnation } from "../../../core/base/incarnation.ts";
 import { localError, usageError } from "../../../core/base/program-error.ts";
 import { type Crypto, KEY_BYTES } from "../../../core/base/seams.ts";
 import { DEFAULT_PORT, formatEndpoint, parseEndpoint } from "../../../core/base/text/endpoint-text.ts";
-import type { NodeKeys } from "../../../node/runtime/access/node-keys.ts";
+import type { NodeKeys } from "../../../node/runtime/base/node-keys.ts";
 import type { ClusterPlan } from "../../../node/settings/cluster-file.ts";
 import { parseClusterFile, planCluster } from "../../../node/settings/cluster-file.ts";
 import { newKeyPair } from "../../../node/settings/cluster-secrets.ts";

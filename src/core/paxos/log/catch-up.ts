@@ -10,7 +10,7 @@
  * A chosen value never changes. So any member may serve it, no ballot is involved, and a late or repeated page does no harm.
  *
  * Logs are truncated. If no member has a missing slot anymore, `needsSnapshotFor` says so, and the node gets the state
- * instead (`node/runtime/state/snapshots/snapshots.ts`). Catch-up then continues from that snapshot's watermark.
+ * instead (`node/runtime/snapshots/snapshots.ts`). Catch-up then continues from that snapshot's watermark.
  */
 import { NOBODY, type NodeId, offsetSlot, type Slot } from "../../base/ids.ts";
 import { PAGE_BYTES_MAX, PAGE_SLOTS_MAX } from "../../base/limits.ts";

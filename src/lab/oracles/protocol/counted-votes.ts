@@ -1,4 +1,4 @@
-import type { Step } from "../../../node/runtime/step.ts";
+import type { Step } from "../../../node/runtime/base/step.ts";
 
 /** Whether a follower has learned a slot in this step from the leader's vote and its own. */
 export function hasCountedVotes({ input, effects, view }: Pick<Step, "input" | "effects" | "view">): boolean {

@@ -1,6 +1,6 @@
 import { BALLOT_ZERO, type Ballot, formatBallot, type NodeId, nodeOf } from "../../../core/base/ids.ts";
 import { LEASE_MS_MAX } from "../../../core/base/limits.ts";
-import type { Step } from "../../../node/runtime/step.ts";
+import type { Step } from "../../../node/runtime/base/step.ts";
 import { demand } from "../violation.ts";
 
 interface Granted {

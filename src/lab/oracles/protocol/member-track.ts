@@ -2,7 +2,7 @@ import { BALLOT_ZERO, type Ballot, type GroupId, type NodeId, type Slot } from "
 import type { Write } from "../../../core/paxos/effects.ts";
 import type { LogEntry } from "../../../core/paxos/log/log-reader.ts";
 import { NO_EFFECTS } from "../../../core/paxos/outbox.ts";
-import type { Step } from "../../../node/runtime/step.ts";
+import type { Step } from "../../../node/runtime/base/step.ts";
 import type { DiskRecord } from "../disk-record.ts";
 import { demand } from "../violation.ts";
 import { Grants } from "./grants.ts";

@@ -14,7 +14,7 @@ import type { LogEntry } from "../../../core/paxos/log/log-reader.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import type { Message } from "../../../core/paxos/messages.ts";
 import { equalValues, type Value } from "../../../core/paxos/value.ts";
-import type { Step } from "../../../node/runtime/step.ts";
+import type { Step } from "../../../node/runtime/base/step.ts";
 import type { DiskRecord } from "../disk-record.ts";
 import type { LogImage } from "../log-image.ts";
 import { demand } from "../violation.ts";

@@ -1,7 +1,7 @@
 import { BALLOT_ZERO, formatBallot, nodeOf, offsetSlot, type Slot } from "../../../core/base/ids.ts";
 import { IN_FLIGHT_SLOTS_MAX } from "../../../core/base/limits.ts";
 import type { AcceptMessage, Message } from "../../../core/paxos/messages.ts";
-import type { Step } from "../../../node/runtime/step.ts";
+import type { Step } from "../../../node/runtime/base/step.ts";
 import { demand } from "../violation.ts";
 import type { MemberTrack } from "./member-track.ts";
 

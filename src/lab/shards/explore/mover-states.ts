@@ -6,7 +6,7 @@ import { type Errand, MoveProgress, type MoveStage } from "../../../core/kv/shar
 import { MOVE_STEP, type MoveStep } from "../../../core/kv/shards/move-step.ts";
 import { MOVE_PART } from "../../../core/kv/shards/owned-shards.ts";
 import { PageMaker } from "../../../core/kv/shards/page-maker.ts";
-import { encodedCommand } from "../../../node/runtime/requests/writes/encoded-command.ts";
+import { encodedCommand } from "../../../node/runtime/writes/encoded-command.ts";
 import { getOrSet } from "../../maps.ts";
 import type { GroupState } from "./group-states.ts";
 

@@ -7,7 +7,7 @@ import { textBytes } from "../../../core/kv/key-text.ts";
 import type { Move } from "../../../core/kv/shards/map.ts";
 import { firstCursor } from "../../../core/kv/shards/page.ts";
 import { shardBit, shardOf } from "../../../core/kv/shards/shard.ts";
-import { encodedCommand } from "../../../node/runtime/requests/writes/encoded-command.ts";
+import { encodedCommand } from "../../../node/runtime/writes/encoded-command.ts";
 import { stepCommand } from "./mover-states.ts";
 
 /** The bounds of a shard move search. */

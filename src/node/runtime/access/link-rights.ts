@@ -17,9 +17,9 @@ import { readU48 } from "../../../core/transport/packets/octets.ts";
 import type { LinkId, TransportService } from "../../../core/transport/service.ts";
 import type { Request } from "../../../core/wire/request-messages.ts";
 import { forbiddenRequest } from "../../../core/wire/request-rights.ts";
-import type { Roster } from "../members/roster.ts";
-import type { KnownPrincipal, KnownPrincipals } from "./known-principals.ts";
-import type { NodeKeyring } from "./node-keyring.ts";
+import type { Roster } from "../base/roster.ts";
+import type { KnownPrincipal, KnownPrincipals } from "../keys/known-principals.ts";
+import type { NodeKeyring } from "../keys/node-keyring.ts";
 
 /** The link for internal requests. It has full access, and replies go only to `onAnswer`. */
 export const OWN_LINK = -1 as LinkId;

@@ -1,6 +1,6 @@
 import type { Address } from "../../../core/base/seams.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
-import type { Roster } from "../members/roster.ts";
+import type { Roster } from "../base/roster.ts";
 import { type LinkRights, OWN_LINK } from "./link-rights.ts";
 
 const ADDRESS = /^[\w.:%-]+$/;

@@ -1,6 +1,6 @@
 import type { Clock } from "../../../core/base/seams.ts";
-import type { Counters } from "../health/counters.ts";
-import type { Log } from "../log.ts";
+import type { Log } from "../base/log.ts";
+import type { Counters } from "../metrics/counters.ts";
 
 /** The minimum interval between log lines for a repeated refusal. */
 const LINE_MS = 10_000;

@@ -1,7 +1,7 @@
 import type { Ballot } from "../../../core/base/ids.ts";
 import type { Clock } from "../../../core/base/seams.ts";
-import type { ClusterClock, GroupClock, Stamp } from "../cluster-clock.ts";
-import type { Queries } from "../requests/queries.ts";
+import type { ClusterClock, GroupClock, Stamp } from "../replica/cluster-clock.ts";
+import type { Queries } from "./queries.ts";
 
 /** The root group's clock at this node, and its reads. */
 export interface RootTime {

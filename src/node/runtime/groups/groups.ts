@@ -16,14 +16,14 @@ import type { Member, Membership } from "../../../core/paxos/membership/membersh
 import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
 import type { GroupStatus } from "../../../core/wire/status-messages.ts";
 import { OWN_LINK } from "../access/link-rights.ts";
-import type { ClusterClock } from "../cluster-clock.ts";
-import type { Group } from "../group.ts";
+import { QUIESCENT_HEARTBEAT_MS } from "../members/root-quiescence.ts";
 import type { NodeContext } from "../node-context.ts";
-import { OwnRequests } from "../requests/writes/encoded-command.ts";
-import { Defragmenter } from "../space/defragmenter.ts";
+import type { ClusterClock } from "../replica/cluster-clock.ts";
 import { examineDisks, examineFiles } from "../space/disk-condition.ts";
+import { OwnRequests } from "../writes/encoded-command.ts";
+import { Defragmenter } from "./defragmenter.ts";
+import type { Group } from "./group.ts";
 import { HostedGroup } from "./hosted-group.ts";
-import { QUIESCENT_HEARTBEAT_MS } from "./root-quiescence.ts";
 
 /** All groups other than the root group tick together, once for each heartbeat, so that their heartbeats share packets. */
 const GROUP_TICK_MS = HEARTBEAT_MS + 2;

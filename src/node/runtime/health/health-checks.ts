@@ -20,7 +20,7 @@ import type {
   ReplicaReport,
 } from "../../../core/wire/health-messages.ts";
 import { encodeHealth } from "../../../core/wire/members/health-codec.ts";
-import type { Group } from "../group.ts";
+import type { Group } from "../groups/group.ts";
 import type { Groups } from "../groups/groups.ts";
 import type { NodeContext } from "../node-context.ts";
 

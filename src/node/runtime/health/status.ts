@@ -1,4 +1,5 @@
-import { formatBallot } from "../../../core/base/ids.ts";
+import { formatBallot, ROOT_GROUP } from "../../../core/base/ids.ts";
+import { GROUPS_MAX } from "../../../core/base/limits.ts";
 import { knownMetrics, type MetricEntry, metricOf } from "../../../core/base/metrics.ts";
 import { isMonitored } from "../../../core/kv/watched-backups.ts";
 import type { LinkStats } from "../../../core/transport/service.ts";
@@ -9,13 +10,14 @@ import type {
   NodeStatus,
   PeerStatus,
 } from "../../../core/wire/status-messages.ts";
-import type { Group } from "../group.ts";
+import type { Group } from "../groups/group.ts";
 import type { Groups } from "../groups/groups.ts";
+import { HiddenHistory } from "../history/history-size.ts";
 import type { ClusterAlarms } from "../members/cluster-alarms.ts";
 import type { NodeContext } from "../node-context.ts";
-import { hasUnappliedFinish } from "../requests/writes/upgrade.ts";
+import { hasUnappliedFinish } from "../writes/upgrade.ts";
+import { diskMetrics } from "./disk-metrics.ts";
 import { HealthChecks } from "./health-checks.ts";
-import { HiddenHistory } from "./history-size.ts";
 
 /** Builds the status of a node: its disk, its groups and its links. */
 export class Status {
@@ -100,13 +102,20 @@ export class Status {
 
   /** The status with all metrics except the directory size. */
   measured(group: Group): NodeStatus & { readonly measures: NodeMeasures } {
-    const { bootstrapper, options, load, listeners } = this.#context;
+    const { bootstrapper, options, load, listeners, space, storage } = this.#context;
     const { doorUrl: etcdUrl } = options;
     const groups = this.#groups;
-    const measures = this.#context.measures.report({
-      isBootstrapped: bootstrapper.reason === undefined,
-      isSnapshotPaused: !groups.home.snapshots.isKept,
-    });
+    const { watermark, bytes } = storage.snapshots(ROOT_GROUP).latest ?? { watermark: 0, bytes: 0 };
+    const measures = this.#context.measures.report([
+      ...knownMetrics({
+        founded: Number(bootstrapper.reason === undefined),
+        groups_max: GROUPS_MAX,
+        snapshot_slot: watermark,
+        snapshot_bytes: bytes,
+        snapshot_paused: groups.home.snapshots.isKept ? undefined : 1,
+      }),
+      ...diskMetrics(space),
+    ]);
     const plain = this.of(group);
     const metrics = new Map([...measures.figures, ...this.#metrics(metricOf(measures, "backup_until_ms"))]);
     const counters = new Map([...plain.counters, ...load.counters(), ...this.#traffic()]);

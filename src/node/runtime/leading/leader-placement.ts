@@ -19,7 +19,7 @@ import { handOverMsMax } from "../../../core/paxos/leader/hand-over.ts";
 import { type WriteCost, writeCostUnder } from "../../../core/paxos/leader/write-cost.ts";
 import { encodeLeadMove, type LeadMove } from "../../../core/wire/members/leading-codec.ts";
 import type { GroupContext } from "../group-context.ts";
-import type { Notices } from "../health/notices.ts";
+import type { Notices } from "../replica/notices.ts";
 import { LASTING_MS_MIN, Recommendation } from "./recommendation.ts";
 import { TransferBackoff } from "./transfer-backoff.ts";
 import { type Harm, TransferCheck } from "./transfer-check.ts";

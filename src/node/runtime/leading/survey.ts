@@ -13,8 +13,8 @@ import { isMuchMore } from "../../../core/paxos/leader/best-leader.ts";
 import type { CostReport, PathCost } from "../../../core/paxos/leader/write-cost.ts";
 import type { LinkId, TransportService } from "../../../core/transport/service.ts";
 import { encodeSurvey, type SurveyMessage, type Traffic } from "../../../core/wire/members/leading-codec.ts";
-import type { Roster } from "../members/roster.ts";
-import type { NodeDeps } from "../node-deps.ts";
+import type { NodeDeps } from "../base/node-deps.ts";
+import type { Roster } from "../base/roster.ts";
 import { type Timed, TrafficMeter } from "./traffic-meter.ts";
 
 const ROUND_MS = 3_000;

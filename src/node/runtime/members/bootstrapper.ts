@@ -3,8 +3,8 @@ import { withDisks } from "../../../core/paxos/membership/bootstrap-entry.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import type { Value } from "../../../core/paxos/value.ts";
 import { MEMBERSHIP_CODEC } from "../../../core/wire/members/membership-codec.ts";
-import type { Consensus } from "../consensus.ts";
 import type { NodeContext } from "../node-context.ts";
+import type { Consensus } from "../replica/consensus.ts";
 import type { PeerDisks } from "./peer-disks.ts";
 import type { PeerLinks } from "./peer-links.ts";
 

@@ -1,6 +1,6 @@
 import { HostNames } from "../../../core/transport/host-names.ts";
-import { PinnedKeys } from "../access/pinned-keys.ts";
 import type { GroupCore } from "../group-context.ts";
+import { PinnedKeys } from "../keys/pinned-keys.ts";
 import type { MembersView, NodeContext } from "../node-context.ts";
 import { Bootstrapper } from "./bootstrapper.ts";
 import { ClusterAlarms } from "./cluster-alarms.ts";

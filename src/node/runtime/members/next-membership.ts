@@ -13,7 +13,7 @@ import {
   withVote,
 } from "../../../core/paxos/membership/membership-step.ts";
 import type { MemberStep } from "../../../core/wire/member-messages.ts";
-import { isSameAddress } from "./roster.ts";
+import { isSameAddress } from "../base/roster.ts";
 
 type AddStep = Extract<MemberStep, { kind: "add" }>;
 type UpdateStep = Extract<MemberStep, { kind: "update" }>;

@@ -22,7 +22,7 @@ import type {
 } from "../../../core/wire/members/hello-messages.ts";
 import type { Received } from "../../../core/wire/members/received.ts";
 import type { PeerRecord } from "../../storage/storage.ts";
-import type { PinnedKeys } from "../access/pinned-keys.ts";
+import type { PinnedKeys } from "../keys/pinned-keys.ts";
 import type { NodeContext } from "../node-context.ts";
 import { Bootstrap } from "./bootstrap.ts";
 

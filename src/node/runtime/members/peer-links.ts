@@ -9,7 +9,7 @@ import type { LinkId } from "../../../core/transport/service.ts";
 import type { PeerLocation } from "../../../core/wire/members/announcement-codec.ts";
 import { encodeHello } from "../../../core/wire/members/hello-codec.ts";
 import type { PeerHello } from "../../../core/wire/members/hello-messages.ts";
-import type { PinnedKeys } from "../access/pinned-keys.ts";
+import type { PinnedKeys } from "../keys/pinned-keys.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { PeerDisks, PeerRefusal } from "./peer-disks.ts";
 import { PeerRoute } from "./peer-route.ts";

@@ -20,9 +20,9 @@ import {
   type MembershipAnnouncement,
 } from "../../../core/wire/members/announcement-codec.ts";
 import type { PeerHello } from "../../../core/wire/members/hello-messages.ts";
-import type { PinnedKeys } from "../access/pinned-keys.ts";
-import type { Consensus } from "../consensus.ts";
+import type { PinnedKeys } from "../keys/pinned-keys.ts";
 import type { NodeContext } from "../node-context.ts";
+import type { Consensus } from "../replica/consensus.ts";
 import type { PeerLinks } from "./peer-links.ts";
 
 /** A node is isolated after this long out of contact. A restart or an election takes less. */

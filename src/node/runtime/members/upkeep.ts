@@ -1,10 +1,10 @@
 import type { NodeId } from "../../../core/base/ids.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import { withVote } from "../../../core/paxos/membership/membership-step.ts";
-import type { Consensus } from "../consensus.ts";
+import { isSameAddress } from "../base/roster.ts";
 import type { NodeContext } from "../node-context.ts";
+import type { Consensus } from "../replica/consensus.ts";
 import { nextMembership } from "./next-membership.ts";
-import { isSameAddress } from "./roster.ts";
 
 /** How long a member must keep up before it counts as caught up. */
 const KEPT_UP_MS = 1_000;

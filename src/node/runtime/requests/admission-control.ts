@@ -8,10 +8,10 @@ import type { Command } from "../../../core/kv/command.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
 import type { Reply } from "../../../core/wire/reply-messages.ts";
 import type { Request } from "../../../core/wire/request-messages.ts";
-import { Overload } from "../health/overload.ts";
 import type { NodeContext } from "../node-context.ts";
-import type { Origin } from "../replies.ts";
-import { CALLER_GONE } from "./gateway-port.ts";
+import { CALLER_GONE } from "../replies/gateway-port.ts";
+import type { Origin } from "../replies/replies.ts";
+import { Overload } from "./overload.ts";
 import type { Relay } from "./relay.ts";
 
 /** The maximum number of retries that share one write's reply. Further retries are queued. */

@@ -10,12 +10,12 @@ import { encodeRequest } from "../../../core/wire/client-codec.ts";
 import type { ForwardedWrite } from "../../../core/wire/members/received.ts";
 import type { Reply } from "../../../core/wire/reply-messages.ts";
 import type { Request, Routing } from "../../../core/wire/request-messages.ts";
-import type { Group } from "../group.ts";
+import type { Group } from "../groups/group.ts";
 import { type Groups, ROOT_GROUP_UNAVAILABLE } from "../groups/groups.ts";
 import type { NodeContext } from "../node-context.ts";
-import type { Origin } from "../replies.ts";
-import { Replies } from "../replies.ts";
-import { answers, type WriteIdentity } from "./writes/awaited-slots.ts";
+import type { Origin } from "../replies/replies.ts";
+import { Replies } from "../replies/replies.ts";
+import { answers, type WriteIdentity } from "../writes/awaited-slots.ts";
 
 /** The maximum number of forwarded requests in flight. Further ones fail with `overloaded`. */
 const RELAYED_MAX = 65_536;

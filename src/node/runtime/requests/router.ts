@@ -16,29 +16,29 @@ import { decodeCommand } from "../../../core/wire/commands/command-codec.ts";
 import { BEGUN, type CallHead, decodeCall, encodeNeed } from "../../../core/wire/port-codec.ts";
 import type { ReplyBody } from "../../../core/wire/reply-messages.ts";
 import type { Request } from "../../../core/wire/request-messages.ts";
-import { Authorizer, restricted, type Write } from "../access/authorizer.ts";
 import { OWN_LINK, senderIn } from "../access/link-rights.ts";
-import type { Group } from "../group.ts";
+import type { AnswerObserver } from "../base/node-recorder.ts";
+import type { Group } from "../groups/group.ts";
 import { type Groups, ROOT_GROUP_UNAVAILABLE } from "../groups/groups.ts";
-import { isDataRequest, type Meter } from "../health/load.ts";
 import type { Status } from "../health/status.ts";
+import { isDataRequest, type Meter } from "../metrics/load.ts";
 import type { NodeContext } from "../node-context.ts";
-import type { AnswerObserver } from "../node-recorder.ts";
-import type { Origin } from "../replies.ts";
-import { AdmissionControl, type RequestJob } from "./admission-control.ts";
-import { CALLER_GONE, GatewayCall, GatewayPort } from "./gateway-port.ts";
 import {
   type DefragmentRequests,
   isOperatorRequest,
   type OperatorRequest,
   OperatorRequests,
-} from "./operator/operator-requests.ts";
-import { ReadVotes } from "./reads/read-votes.ts";
+} from "../operator/operator-requests.ts";
+import { ReadVotes } from "../reads/read-votes.ts";
+import { CALLER_GONE, GatewayCall, GatewayPort } from "../replies/gateway-port.ts";
+import type { Origin } from "../replies/replies.ts";
+import { identityOf } from "../writes/awaited-slots.ts";
+import { SHARED_BYTES_MAX } from "../writes/forwarded-writes.ts";
+import { AdmissionControl, type RequestJob } from "./admission-control.ts";
+import { Authorizer, restricted, type Write } from "./authorizer.ts";
 import type { Relay } from "./relay.ts";
+import { ResultBudget } from "./result-budget.ts";
 import { WaitNotices } from "./wait-notices.ts";
-import { identityOf } from "./writes/awaited-slots.ts";
-import { SHARED_BYTES_MAX } from "./writes/forwarded-writes.ts";
-import { ResultBudget } from "./writes/result-budget.ts";
 
 /** The context shared by all requests in a packet. */
 export interface Arrival {

@@ -1,6 +1,6 @@
 import type { LinkId } from "../../../core/transport/service.ts";
 import type { NodeContext } from "../node-context.ts";
-import type { Replies } from "../replies.ts";
+import type { Replies } from "../replies/replies.ts";
 
 /** Shorter waits do not trigger the client's failure detection. */
 const TOLD_WAIT_MS_MIN = 100;

@@ -9,15 +9,8 @@
 
 import type { GroupId } from "../../../core/base/ids.ts";
 import type { Fitness } from "../../../core/paxos/fitness.ts";
-import {
-  type GroupSpace,
-  type Measurements,
-  PAGE_FACTOR,
-  RESERVE_BYTES,
-  type Room,
-  roomOf,
-  type SpaceLimits,
-} from "./room.ts";
+import type { SpaceLimits } from "../base/node-options.ts";
+import { type GroupSpace, type Measurements, PAGE_FACTOR, RESERVE_BYTES, type Room, roomOf } from "./room.ts";
 
 /** Space is short, and then tight, once log and state use these fractions of their limit. */
 export const SHORT_PART = 0.7;

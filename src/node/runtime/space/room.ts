@@ -3,6 +3,7 @@
 
 import type { GroupId } from "../../../core/base/ids.ts";
 import type { DiskSpace } from "../../../core/base/seams.ts";
+import type { SpaceLimits } from "../base/node-options.ts";
 
 /** A value takes up to twice its size in LMDB, since one just above half a page gets a whole page. */
 export const PAGE_FACTOR = 2;
@@ -11,13 +12,6 @@ export const RESERVE_BYTES = 256 * 1024 * 1024;
 const RESERVE_PART = 1 / 20;
 /** A flush takes its space at once, and has to leave enough for the log. So a configured reserve covers this many. */
 const RESERVE_FLUSHES = 2;
-
-export interface SpaceLimits {
-  /** The disk reserve in bytes. Defaults to 5% of the disk plus space for a flush, at most 256 MiB. */
-  readonly reserveBytes: number | undefined;
-  /** The quota for log and state combined, in bytes. Unlimited if undefined. */
-  readonly quotaBytes: number | undefined;
-}
 
 /** A group's disk usage and pending writes. */
 export interface GroupSpace {

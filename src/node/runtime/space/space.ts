@@ -3,7 +3,8 @@ import type { GroupId } from "../../../core/base/ids.ts";
 import type { Clock, DiskSpace } from "../../../core/base/seams.ts";
 import type { QuorumSpace } from "../../../core/paxos/fitness.ts";
 import type { SpaceReport } from "../../../core/wire/members/received.ts";
-import type { Alarms } from "../health/alarms.ts";
+import type { SpaceLimits } from "../base/node-options.ts";
+import type { Alarms } from "../metrics/alarms.ts";
 import { FreeSpaceTrail, type PastSpace } from "./free-space-trail.ts";
 import { LocalBackups } from "./local-backups.ts";
 import {
@@ -16,14 +17,7 @@ import {
   type SpaceAction,
   TIGHT_PART,
 } from "./pressure.ts";
-import {
-  type GroupSpace,
-  type Measurements,
-  PAGE_FACTOR,
-  pendingBytesOf,
-  type SeenSpace,
-  type SpaceLimits,
-} from "./room.ts";
+import { type GroupSpace, type Measurements, PAGE_FACTOR, pendingBytesOf, type SeenSpace } from "./room.ts";
 
 const LOOK_MS = 1_000;
 /** Other processes write too, so the node checks earlier if writes at this rate could exhaust its space first. */

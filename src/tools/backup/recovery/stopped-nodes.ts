@@ -4,7 +4,7 @@ import { ROOT_GROUP, slot } from "../../../core/base/ids.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { lowestOf } from "../../../core/paxos/log/slot-set.ts";
-import { ownMember } from "../../../node/runtime/members/roster.ts";
+import { ownMember } from "../../../node/runtime/base/roster.ts";
 import { DataDirectoryError } from "../../../node/storage/directory/data-directory-error.ts";
 import { dataDirectoryProblem } from "../../../node/storage/directory/data-directory-problem.ts";
 import {

@@ -15,7 +15,7 @@ import { PageMaker } from "../../../../src/core/kv/shards/page-maker.ts";
 import { SCOPE } from "../../../../src/core/kv/shards/shard.ts";
 import { equalData } from "../../../../src/lab/oracles/equal-data.ts";
 import { LoneReplica } from "../../../../src/lab/shards/lone-replica.ts";
-import { encodedCommand } from "../../../../src/node/runtime/requests/writes/encoded-command.ts";
+import { encodedCommand } from "../../../../src/node/runtime/writes/encoded-command.ts";
 import { stateOperation } from "../../../../src/node/storage/format/state-operation.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
 import { fc } from "../../../framework/fast-check.ts";

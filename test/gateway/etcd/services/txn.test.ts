@@ -1,6 +1,6 @@
 import t from "tap";
 import { failure } from "../../../../src/core/base/errors.ts";
-import { GatewayCall } from "../../../../src/node/runtime/requests/gateway-port.ts";
+import { GatewayCall } from "../../../../src/node/runtime/replies/gateway-port.ts";
 import { Relay } from "../../../../src/node/runtime/requests/relay.ts";
 import type { RequestOf } from "../../../../src/system/etcd-protocol/grpc-client.ts";
 import type {

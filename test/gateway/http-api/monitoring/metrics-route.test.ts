@@ -7,7 +7,7 @@ import { metricsRoute } from "../../../../src/gateway/http-api/monitoring/metric
 import { nodeMetrics } from "../../../../src/gateway/http-api/monitoring/node-metrics.ts";
 import { processMetrics } from "../../../../src/gateway/process/process-metrics.ts";
 import { processReporter } from "../../../../src/node/daemon/process-report.ts";
-import type { PlacementNotice } from "../../../../src/node/runtime/health/notices.ts";
+import type { PlacementNotice } from "../../../../src/node/runtime/replica/notices.ts";
 import { simulatedGateway } from "../simulated-gateway.ts";
 
 t.test("node and HTTP metrics are served without a token", async (t) => {

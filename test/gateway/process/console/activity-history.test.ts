@@ -1,6 +1,6 @@
 import t from "tap";
 import { ActivityHistory, SAMPLE_MS } from "../../../../src/gateway/process/console/activity-history.ts";
-import { Timings } from "../../../../src/node/runtime/health/measures.ts";
+import { Timings } from "../../../../src/node/runtime/metrics/measures.ts";
 import { polled } from "../../../framework/fixtures/polled.ts";
 
 t.test("the history keeps one hour, and each sample covers only its own period", async (t) => {

@@ -3,7 +3,7 @@ import { BALLOT_ZERO } from "../../../../src/core/base/ids.ts";
 import type { Message } from "../../../../src/core/paxos/messages.ts";
 import { NO_EFFECTS } from "../../../../src/core/paxos/outbox.ts";
 import { Grants } from "../../../../src/lab/oracles/protocol/grants.ts";
-import type { Step } from "../../../../src/node/runtime/step.ts";
+import type { Step } from "../../../../src/node/runtime/base/step.ts";
 import { b, n, s } from "../../../framework/fixtures/paxos.ts";
 
 const progress = { learned: s(1), stateDurable: s(1), writeAgeMs: 0, epoch: 1 };

@@ -2,8 +2,8 @@ import t from "tap";
 import { ballot, nodeId } from "../../../../src/core/base/ids.ts";
 import { awaitMoves } from "../../../../src/lab/shards/recovery.ts";
 import type { Member } from "../../../../src/lab/world/member.ts";
-import { ClusterClock } from "../../../../src/node/runtime/cluster-clock.ts";
 import { BorrowedClock } from "../../../../src/node/runtime/groups/borrowed-clock.ts";
+import { ClusterClock } from "../../../../src/node/runtime/replica/cluster-clock.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 
 t.test(

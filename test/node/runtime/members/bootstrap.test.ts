@@ -7,11 +7,11 @@ import { withLearner, without } from "../../../../src/core/paxos/membership/memb
 import type { LinkId } from "../../../../src/core/transport/service.ts";
 import { encodeHelloReply } from "../../../../src/core/wire/members/hello-codec.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
+import { Roster } from "../../../../src/node/runtime/base/roster.ts";
 import { Bootstrap } from "../../../../src/node/runtime/members/bootstrap.ts";
 import { Handshakes } from "../../../../src/node/runtime/members/handshakes.ts";
 import { PeerDisks } from "../../../../src/node/runtime/members/peer-disks.ts";
 import type { PeerLinks } from "../../../../src/node/runtime/members/peer-links.ts";
-import { Roster } from "../../../../src/node/runtime/members/roster.ts";
 import type { PeerRecord } from "../../../../src/node/storage/storage.ts";
 import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
 import { beforeBootstrap, membershipOf, n } from "../../../framework/fixtures/paxos.ts";

@@ -4,11 +4,11 @@ import { HINT, hintPayload } from "../../../../src/core/transport/handshake/hint
 import { SEALED_BODY_BYTES_MAX } from "../../../../src/core/transport/handshake/sealed-handshake.ts";
 import type { LinkId } from "../../../../src/core/transport/service.ts";
 import { decodeHelloReply, encodeHello } from "../../../../src/core/wire/members/hello-codec.ts";
-import { Alarms } from "../../../../src/node/runtime/health/alarms.ts";
+import { Roster } from "../../../../src/node/runtime/base/roster.ts";
 import { encodeWelcome, Handshakes } from "../../../../src/node/runtime/members/handshakes.ts";
 import type { PeerDisks } from "../../../../src/node/runtime/members/peer-disks.ts";
 import type { PeerLinks } from "../../../../src/node/runtime/members/peer-links.ts";
-import { Roster } from "../../../../src/node/runtime/members/roster.ts";
+import { Alarms } from "../../../../src/node/runtime/metrics/alarms.ts";
 import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
 import { membershipOf, n } from "../../../framework/fixtures/paxos.ts";
 

@@ -1,7 +1,7 @@
 import t from "tap";
 import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
 import { withLearner } from "../../../../src/core/paxos/membership/membership-step.ts";
-import type { MovedMember } from "../../../../src/node/runtime/members/roster.ts";
+import type { MovedMember } from "../../../../src/node/runtime/base/roster.ts";
 import { MembershipUpkeep } from "../../../../src/node/runtime/members/upkeep.ts";
 import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
 import { joining, membershipOf } from "../../../framework/fixtures/paxos.ts";

@@ -2,8 +2,8 @@ import { nodeId } from "../../../../src/core/base/ids.ts";
 import type { Input, ReplicaView } from "../../../../src/core/paxos/effects.ts";
 import type { ChangeRefusal } from "../../../../src/core/paxos/membership/change-refusal.ts";
 import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
+import { type MovedMember, Roster } from "../../../../src/node/runtime/base/roster.ts";
 import type { LeaderPlacement } from "../../../../src/node/runtime/leading/leader-placement.ts";
-import { type MovedMember, Roster } from "../../../../src/node/runtime/members/roster.ts";
 
 /** A group whose membership changes when the test says so. */
 export class FakeLeader {

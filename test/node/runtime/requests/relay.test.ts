@@ -5,8 +5,8 @@ import type { LinkId } from "../../../../src/core/transport/service.ts";
 import { decodeReply, decodeRequest } from "../../../../src/core/wire/client-codec.ts";
 import type { Reply } from "../../../../src/core/wire/reply-messages.ts";
 import type { Request } from "../../../../src/core/wire/request-messages.ts";
-import type { Group } from "../../../../src/node/runtime/group.ts";
-import { Replies } from "../../../../src/node/runtime/replies.ts";
+import type { Group } from "../../../../src/node/runtime/groups/group.ts";
+import { Replies } from "../../../../src/node/runtime/replies/replies.ts";
 import { Relay } from "../../../../src/node/runtime/requests/relay.ts";
 import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
 

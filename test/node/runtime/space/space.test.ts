@@ -1,7 +1,8 @@
 import t from "tap";
 import { type GroupId, ROOT_GROUP } from "../../../../src/core/base/ids.ts";
-import { Alarms } from "../../../../src/node/runtime/health/alarms.ts";
-import type { GroupSpace, SpaceLimits } from "../../../../src/node/runtime/space/room.ts";
+import type { SpaceLimits } from "../../../../src/node/runtime/base/node-options.ts";
+import { Alarms } from "../../../../src/node/runtime/metrics/alarms.ts";
+import type { GroupSpace } from "../../../../src/node/runtime/space/room.ts";
 import { Space } from "../../../../src/node/runtime/space/space.ts";
 
 const MIB = 2 ** 20;

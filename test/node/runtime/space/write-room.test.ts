@@ -3,8 +3,8 @@ import { textBytes } from "../../../../src/core/kv/key-text.ts";
 import { ownerOf } from "../../../../src/core/kv/shards/map.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
 import { OWN_LINK } from "../../../../src/node/runtime/access/link-rights.ts";
-import { OwnRequests } from "../../../../src/node/runtime/requests/writes/encoded-command.ts";
 import { WriteRoom } from "../../../../src/node/runtime/space/write-room.ts";
+import { OwnRequests } from "../../../../src/node/runtime/writes/encoded-command.ts";
 import { failureOf } from "../../../framework/simulation/slow-cluster.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
 

@@ -1,7 +1,7 @@
 import t from "tap";
 import { HOLD_MS, HOLD_RENEWAL_MS } from "../../../../src/core/kv/backup-holds.ts";
 import { Volume } from "../../../../src/lab/disk/volume.ts";
-import { needsOf } from "../../../../src/node/runtime/requests/writes/retention.ts";
+import { needsOf } from "../../../../src/node/runtime/history/retention.ts";
 import { BackupWriter } from "../../../../src/tools/backup/run/backup-writer.ts";
 import { Cycles } from "../../../../src/tools/backup/run/cycles.ts";
 import { HistoryHolds } from "../../../../src/tools/backup/run/history-holds.ts";

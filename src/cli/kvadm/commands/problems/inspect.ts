@@ -10,7 +10,7 @@ import { lowestOf } from "../../../../core/paxos/log/slot-set.ts";
 import type { Membership } from "../../../../core/paxos/membership/membership.ts";
 import { memberOf } from "../../../../core/paxos/membership/membership-step.ts";
 import { decodeBatch } from "../../../../core/wire/commands/command-codec.ts";
-import { ownMember } from "../../../../node/runtime/members/roster.ts";
+import { ownMember } from "../../../../node/runtime/base/roster.ts";
 import { dataDirectoryProblem } from "../../../../node/storage/directory/data-directory-problem.ts";
 import { refuseSameProcessId } from "../../../../node/storage/directory/directory-lock.ts";
 import { groupPath } from "../../../../node/storage/group-directory.ts";

@@ -7,7 +7,7 @@ import { present } from "../../../../core/base/assert.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
-import { isSameAddress } from "../../../../node/runtime/members/roster.ts";
+import { isSameAddress } from "../../../../node/runtime/base/roster.ts";
 import { ADMIN_KEY_FILE, newClusterSecrets } from "../../../../node/settings/cluster-secrets.ts";
 import { Authority } from "../../../../system/certificates/authority.ts";
 import { readKeyFile } from "../../../../system/io/key-file.ts";
