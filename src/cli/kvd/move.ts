@@ -23,7 +23,7 @@ export const moveCommand: Command = {
   },
   options: { "data-dir": { type: "string", describe: "the node's directory; or KVD_SERVER_DATA_DIR" } },
   examples: [
-    ["$0 migrate n1=10.1.0.1 n2=10.1.0.2 n3=10.1.0.3 --data-dir /var/lib/kvd/main", "then start the node"],
+    ["$0 move n1=10.1.0.1 n2=10.1.0.2 n3=10.1.0.3 --data-dir /var/lib/kvd/main", "then start the node"],
   ],
   run: move,
 };

@@ -33,7 +33,7 @@ import { type AlarmScope, Alarms } from "./metrics/alarms.ts";
 import { Counters } from "./metrics/counters.ts";
 import { Load } from "./metrics/load.ts";
 import { Measures } from "./metrics/measures.ts";
-import type { NodeContext } from "./node-context.ts";
+import type { GroupHost } from "./groups/group-context.ts";
 import { AuditNotes } from "./replica/audit-notes.ts";
 import { ClusterClock } from "./replica/cluster-clock.ts";
 import { Consensus } from "./replica/consensus.ts";
@@ -55,7 +55,7 @@ const VIEW_AGE_MS_MAX = 15_000;
 
 /** One member of a cluster. This class assembles the parts, and starts and stops them; `Loop` drives them. */
 export class KvdNode {
-  readonly #context: NodeContext;
+  readonly #context: GroupHost;
   /** Undefined when links are unencrypted. */
   readonly #lifetimes: LinkLifetimes | undefined;
   readonly #members: Members;
@@ -106,7 +106,7 @@ export class KvdNode {
     const rights = new LinkRights(base, peers, principals, keyring);
     const sources = new LinkSources({ ...base, rights });
     const survey = new Survey({ ...base, peers });
-    const context: NodeContext = {
+    const context: GroupHost = {
       ...base,
       peers,
       trust,
@@ -343,7 +343,7 @@ export class KvdNode {
 function openHealth(
   options: NodeOptions,
   deps: NodeDeps,
-): Pick<NodeContext, "counters" | "alarms" | "space" | "measures" | "load" | "refusals" | "resultLevels"> {
+): Pick<GroupHost, "counters" | "alarms" | "space" | "measures" | "load" | "refusals" | "resultLevels"> {
   const { clock, log, disk, storage } = deps;
   const counters = new Counters();
   const alarms = new Alarms(ownMember(storage.identity).name, log);

@@ -3,12 +3,16 @@ import { failure } from "../../../core/base/errors.ts";
 import { ROOT_GROUP, type Slot } from "../../../core/base/ids.ts";
 import type { CommandOutcome } from "../../../core/kv/outcome.ts";
 import type { ChosenEntry } from "../../../core/paxos/effects.ts";
-import type { GroupContext } from "../group-context.ts";
 import type { Snapshots } from "../snapshots/snapshots.ts";
 import { AwaitedSlots } from "../writes/awaited-slots.ts";
 import type { SettledBatch } from "../writes/proposals.ts";
 import type { Writes } from "../writes/writes.ts";
 import type { Queries } from "./queries.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { AuditNotes } from "../replica/audit-notes.ts";
+import type { Compaction } from "../history/compaction.ts";
+import type { Proposals } from "../writes/proposals.ts";
+import type { Replies } from "../replies/replies.ts";
 
 /**
  * The time budget for one `run` call; a single slot that exceeds it is paused. A node cannot send or answer heartbeats while
@@ -21,10 +25,17 @@ const LOST_SLOT: CommandOutcome = {
   failure: failure("lost_leadership", "not_applied", "another leader's value was chosen for this slot"),
 };
 
+interface Context extends Pick<GroupBase, "bounds" | "clock" | "consensus" | "onNews" | "state" | "time"> {
+  readonly auditNotes: AuditNotes;
+  readonly compaction: Compaction;
+  readonly proposals: Proposals;
+  readonly replies: Replies;
+}
+
 /** The last stage of a write: applies the chosen slots of one group, and answers the clients that wait for them. */
 export class Applier {
   readonly awaited = new AwaitedSlots();
-  readonly #context: GroupContext;
+  readonly #context: Context;
   readonly #queries: Queries;
   readonly #snapshots: Snapshots;
   readonly #writes: Pick<Writes, "wake">;
@@ -34,7 +45,7 @@ export class Applier {
   #principalChanges = 0;
   readonly #mustPause = (): boolean => this.#context.clock.nowMs() >= this.#pauseAtMs;
 
-  constructor(context: GroupContext, queries: Queries, snapshots: Snapshots, writes: Pick<Writes, "wake">) {
+  constructor(context: Context, queries: Queries, snapshots: Snapshots, writes: Pick<Writes, "wake">) {
     this.#writes = writes;
     this.#context = context;
     this.#queries = queries;

@@ -1,7 +1,8 @@
 import type { NodeId } from "../../../core/base/ids.ts";
 import type { DefragmentPhase } from "../../../core/wire/disk-metrics.ts";
 import { encodeDefragment } from "../../../core/wire/members/defragment-codec.ts";
-import type { NodeContext } from "../node-context.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
 
 const REPEAT_MS = 100;
 /** The timeout for replies to a claim. Members that are down do not reply. */
@@ -9,7 +10,9 @@ const LISTEN_MS = 450;
 /** A member that is silent for this long loses its turn. */
 const SILENCE_MS = 5000;
 
-type Context = Pick<NodeContext, "self" | "clock" | "roster" | "peers" | "transport">;
+interface Context extends Pick<NodeBase, "clock" | "roster" | "self" | "transport"> {
+  readonly peers: Pick<PeerLinks, "linkTo">;
+}
 
 /**
  * Lets one member defragment at a time, so that a majority of disks carry only their normal load. A member periodically tells the

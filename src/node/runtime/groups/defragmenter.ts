@@ -3,9 +3,12 @@ import type { DefragmentPhase, DefragmentProgress } from "../../../core/wire/dis
 import type { DefragmentHooks, DefragmentOutcome } from "../../storage/storage.ts";
 import { OWN_LINK } from "../access/link-rights.ts";
 import { WASTE, type WasteBounds } from "../base/node-options.ts";
-import type { NodeContext } from "../node-context.ts";
 import { DefragmentTurns } from "./defragment-turns.ts";
 import type { Group } from "./group.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
+import type { Space } from "../space/space.ts";
+import type { Vouching } from "../members/vouching.ts";
 
 /** Unused space must be seen in this many consecutive checks. Each check inspects every group's file. */
 const LOOKS = 6;
@@ -44,6 +47,12 @@ interface Usage {
   readonly unusedBytes: number;
 }
 
+interface Context extends Pick<NodeBase, "clock" | "log" | "marks" | "options" | "roster" | "self" | "storage" | "transport"> {
+  readonly peers: Pick<PeerLinks, "linkTo">;
+  readonly space: Space;
+  readonly vouching: Pick<Vouching, "mayVote">;
+}
+
 /**
  * Reclaims disk space online. LMDB reuses free pages but never releases them to the file system, so the node copies the
  * rows to a new file. A round first lets the states delete their compacted history. It then renews or drops snapshots,
@@ -54,7 +63,7 @@ interface Usage {
  */
 export class Defragmenter {
   readonly turns: DefragmentTurns;
-  readonly #context: NodeContext;
+  readonly #context: Context;
   readonly #groups: DefragmentedGroups;
   readonly #waste: WasteBounds;
   #steps: Steps | undefined;
@@ -68,7 +77,7 @@ export class Defragmenter {
   #wastefulSinceMs: number | undefined;
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: NodeContext, groups: DefragmentedGroups) {
+  constructor(context: Context, groups: DefragmentedGroups) {
     this.#context = context;
     this.#groups = groups;
     this.#waste = context.options.waste ?? WASTE;

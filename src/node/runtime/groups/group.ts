@@ -6,11 +6,11 @@ import type { Effects, Input, Write } from "../../../core/paxos/effects.ts";
 import { isWorse } from "../../../core/paxos/fitness.ts";
 import { RESPONSIVE_MS } from "../../../core/paxos/leader/failure-detector.ts";
 import type { Received } from "../../../core/wire/members/received.ts";
-import { type GroupContext, type GroupCore, groupContext } from "../group-context.ts";
+import { type GroupContext, type GroupHost, groupContext } from "./group-context.ts";
 import { Reclaimer } from "../history/reclaimer.ts";
 import { LeaderPlacement } from "../leading/leader-placement.ts";
 import { LagAlarm } from "../metrics/lag-alarm.ts";
-import type { NodeContext } from "../node-context.ts";
+import type { GroupCore } from "../replica/context.ts";
 import type { GroupClock } from "../replica/cluster-clock.ts";
 import type { Consensus } from "../replica/consensus.ts";
 import { Notices } from "../replica/notices.ts";
@@ -73,7 +73,7 @@ export class Group {
   /** The highest watermark received with any value. */
   #chosenWithValues = 0;
 
-  constructor(node: NodeContext, core: GroupCore) {
+  constructor(node: GroupHost, core: GroupCore) {
     const context = groupContext(node, core);
     const { consensus, state } = context;
     this.id = context.group;

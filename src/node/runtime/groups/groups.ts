@@ -17,7 +17,7 @@ import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
 import type { GroupStatus } from "../../../core/wire/status-messages.ts";
 import { OWN_LINK } from "../access/link-rights.ts";
 import { QUIESCENT_HEARTBEAT_MS } from "../members/root-quiescence.ts";
-import type { NodeContext } from "../node-context.ts";
+import type { GroupHost } from "./group-context.ts";
 import type { ClusterClock } from "../replica/cluster-clock.ts";
 import { examineDisks, examineFiles } from "../space/disk-condition.ts";
 import { OwnRequests } from "../writes/encoded-command.ts";
@@ -49,7 +49,7 @@ export class Groups {
   readonly home: Group;
   readonly defragmenter: Defragmenter;
   readonly #time: ClusterClock;
-  readonly #context: NodeContext;
+  readonly #context: GroupHost;
   readonly #chosenAtStart: Slot;
   readonly #commands: OwnRequests;
   readonly #hosted = new Map<GroupId, HostedGroup>();
@@ -77,7 +77,7 @@ export class Groups {
   /** The survey round on which that time is based. New measurements may allow a transfer for balance. */
   #surveyRound = 0;
 
-  constructor(context: NodeContext, home: Group, time: ClusterClock) {
+  constructor(context: GroupHost, home: Group, time: ClusterClock) {
     this.home = home;
     this.defragmenter = new Defragmenter(context, this);
     this.#time = time;

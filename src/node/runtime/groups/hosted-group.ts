@@ -4,7 +4,7 @@ import type { Clock } from "../../../core/base/seams.ts";
 import { isUnfit } from "../../../core/paxos/fitness.ts";
 import type { Message } from "../../../core/paxos/messages.ts";
 import type { QuiescenceMessage } from "../../../core/wire/members/quiescence-codec.ts";
-import type { NodeContext } from "../node-context.ts";
+import type { GroupHost } from "./group-context.ts";
 import { Consensus } from "../replica/consensus.ts";
 import { State } from "../state/state.ts";
 import { BorrowedClock, type RootTime } from "./borrowed-clock.ts";
@@ -30,7 +30,7 @@ export class HostedGroup {
   #activeMs: number;
   #balance = new LeaderBalance();
 
-  constructor(context: NodeContext, id: GroupId, root: RootTime) {
+  constructor(context: GroupHost, id: GroupId, root: RootTime) {
     const { options, storage, crypto, clock, bounds } = context;
     this.#clock = clock;
     this.#activeMs = clock.nowMs();

@@ -3,7 +3,6 @@ import type { Slot } from "../../../core/base/ids.ts";
 import { movedAway, type OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
 import type { Request, WatchRequest } from "../../../core/wire/request-messages.ts";
-import type { GroupContext } from "../group-context.ts";
 import { PastReads } from "../reads/past-reads.ts";
 import { invalidReadReason } from "../reads/read-answer.ts";
 import { Reads } from "../reads/reads.ts";
@@ -11,10 +10,18 @@ import { readRefusal, watchEnd } from "../reads/shard-reads.ts";
 import type { ReadRequest } from "../reads/waiting-reads.ts";
 import type { Origin } from "../replies/replies.ts";
 import { Watches } from "../watches/watches.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Replies } from "../replies/replies.ts";
+import type { LinkRights } from "../access/link-rights.ts";
+
+interface Context extends Pick<GroupBase, "bounds" | "clock" | "consensus" | "gatewayStream" | "state" | "time"> {
+  readonly replies: Replies;
+  readonly rights: LinkRights;
+}
 
 /** A group's pending reads and watches. */
 export class Queries {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   readonly #reads: Reads;
   readonly #pastReads: PastReads;
   readonly #watches: Watches;
@@ -24,7 +31,7 @@ export class Queries {
   #held: OwnedShards["held"] | undefined;
   #hasWork = false;
 
-  constructor(context: GroupContext) {
+  constructor(context: Context) {
     this.#context = context;
     this.#pastReads = new PastReads(context.replies, context.bounds);
     this.#reads = new Reads(context, this.#pastReads);

@@ -22,7 +22,10 @@ import type {
 import { encodeHealth } from "../../../core/wire/members/health-codec.ts";
 import type { Group } from "../groups/group.ts";
 import type { Groups } from "../groups/groups.ts";
-import type { NodeContext } from "../node-context.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { Bootstrapper } from "../members/bootstrapper.ts";
+import type { PeerDisks } from "../members/peer-disks.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
 
 /** The shortest interval between two test packets on a link, and between two requests for a member's report. */
 const SEND_MS = 100;
@@ -54,9 +57,15 @@ interface Check {
   readonly done: (own: HealthReport, others: readonly HealthReport[]) => void;
 }
 
+interface Context extends Pick<NodeBase, "alarms" | "clock" | "commits" | "listeners" | "name" | "random" | "roster" | "self" | "timers" | "transport"> {
+  readonly bootstrapper: Pick<Bootstrapper, "reason">;
+  readonly disks: Pick<PeerDisks, "etcdUrlOf" | "hasServedNetwork" | "save">;
+  readonly peers: Pick<PeerLinks, "linkTo">;
+}
+
 /** Runs the health checks that clients and other members have requested. */
 export class HealthChecks {
-  readonly #context: NodeContext;
+  readonly #context: Context;
   readonly #groups: Groups;
   readonly #scheduleIteration: () => void;
   readonly #checks = new Set<Check>();
@@ -67,7 +76,7 @@ export class HealthChecks {
   #tickedMs = 0;
   #sendDueMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: NodeContext, groups: Groups, scheduleIteration: () => void) {
+  constructor(context: Context, groups: Groups, scheduleIteration: () => void) {
     this.#context = context;
     this.#groups = groups;
     this.#round = context.random.below(FIRST_ID_LIMIT);

@@ -14,22 +14,37 @@ import type { Group } from "../groups/group.ts";
 import type { Groups } from "../groups/groups.ts";
 import { HiddenHistory } from "../history/history-size.ts";
 import type { ClusterAlarms } from "../members/cluster-alarms.ts";
-import type { NodeContext } from "../node-context.ts";
 import { hasUnappliedFinish } from "../writes/upgrade.ts";
 import { diskMetrics } from "./disk-metrics.ts";
 import { HealthChecks } from "./health-checks.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { Bootstrapper } from "../members/bootstrapper.ts";
+import type { PeerDisks } from "../members/peer-disks.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
+import type { LinkSources } from "../access/link-sources.ts";
+import type { Space } from "../space/space.ts";
+import type { Survey } from "../leading/survey.ts";
+
+interface Context extends Pick<NodeBase, "alarms" | "certificates" | "clock" | "commits" | "counters" | "directorySize" | "homeState" | "identity" | "listeners" | "load" | "measures" | "name" | "network" | "options" | "random" | "roster" | "self" | "storage" | "timers" | "transport"> {
+  readonly bootstrapper: Pick<Bootstrapper, "reason">;
+  readonly disks: Pick<PeerDisks, "bootstrap" | "etcdUrlOf" | "hasServedNetwork" | "save">;
+  readonly peers: Pick<PeerLinks, "linkTo">;
+  readonly sources: LinkSources;
+  readonly space: Space;
+  readonly survey: Survey;
+}
 
 /** Builds the status of a node: its disk, its groups and its links. */
 export class Status {
   readonly health: HealthChecks;
-  readonly #context: NodeContext;
+  readonly #context: Context;
   readonly #groups: Groups;
   readonly #hidden = new HiddenHistory();
   readonly #clusterAlarms: Pick<ClusterAlarms, "all">;
   readonly #scheduleIteration: () => void;
 
   constructor(
-    context: NodeContext,
+    context: Context,
     groups: Groups,
     clusterAlarms: Pick<ClusterAlarms, "all">,
     scheduleIteration: () => void,

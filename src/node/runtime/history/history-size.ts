@@ -3,9 +3,11 @@
 // functions therefore sample rows and measure the fraction of bytes superseded by later changes.
 
 import type { HistoryReport } from "../../../core/wire/history-report.ts";
-import type { GroupContext } from "../group-context.ts";
 import type { State } from "../state/state.ts";
 import { discardable, needsOf, oldestHold } from "./retention.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Compaction } from "./compaction.ts";
+import type { PeerDisks } from "../members/peer-disks.ts";
 
 const SAMPLED_ROWS = 48;
 const SAMPLED_CHANGES_PER_ROW = 16;
@@ -14,7 +16,12 @@ const CHANGE_BYTES = 40;
 /** How often the cached estimate is recomputed, even if its revisions have not changed. */
 const ESTIMATE_MS = 60_000;
 
-export function historyReport(context: GroupContext): HistoryReport {
+interface Context extends Pick<GroupBase, "clock" | "group" | "log" | "options" | "roster" | "state" | "time"> {
+  readonly compaction: Compaction;
+  readonly disks: Pick<PeerDisks, "etcdUrlOf">;
+}
+
+export function historyReport(context: Context): HistoryReport {
   const { state, compaction, time } = context;
   const { revision, compacted } = state.machine;
   const agedInMs = compaction.agedAtMs(Math.max(compacted, revision - 1)) - time.timeMs;
@@ -30,7 +37,7 @@ export function historyReport(context: GroupContext): HistoryReport {
 export class HiddenHistory {
   #last: { readonly key: string; readonly bytes: number } | undefined;
 
-  bytes(context: GroupContext): number {
+  bytes(context: Context): number {
     const { state, clock } = context;
     const { floor, compacted } = state.machine;
     if (floor <= compacted + 1) return 0;

@@ -1,21 +1,30 @@
-import type { GroupContext } from "../group-context.ts";
 import { discardable, needsOf, warnOfOverride } from "./retention.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Compaction } from "./compaction.ts";
+import type { PeerDisks } from "../members/peer-disks.ts";
+import type { Space } from "../space/space.ts";
 
 /** Lets the node measure what one compaction has freed before it proposes the next. */
 const PAUSE_MS = 1_000;
 const PAUSE_AT_LIMIT_MS = 100;
+
+interface Context extends Pick<GroupBase, "alarms" | "clock" | "group" | "log" | "options" | "roster" | "state" | "time"> {
+  readonly compaction: Compaction;
+  readonly disks: Pick<PeerDisks, "etcdUrlOf">;
+  readonly space: Space;
+}
 
 /**
  * Discards a group's expendable history when disk space is low. History is expendable if an etcd client has compacted
  * it, or if it is older than `history.age`. It is retained while space allows, for undo and watches.
  */
 export class Reclaimer {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   /** Changes up to this revision are known to be deleted from disk. */
   #trimmed = 0;
   #busyMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: GroupContext) {
+  constructor(context: Context) {
     this.#context = context;
   }
 

@@ -5,7 +5,9 @@
 import { unreachable } from "../../../core/base/assert.ts";
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { Hold } from "../../../core/kv/backup-holds.ts";
-import type { GroupContext } from "../group-context.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Compaction } from "./compaction.ts";
+import type { PeerDisks } from "../members/peer-disks.ts";
 
 /** For each consumer, the last revision that it no longer needs. Infinity means that it needs none. */
 export interface Needs {
@@ -54,7 +56,12 @@ function demandOf(reason: Reason, needs: Needs): { wanted: number; enforced?: nu
   }
 }
 
-export function needsOf(context: GroupContext): Needs {
+interface Context extends Pick<GroupBase, "group" | "log" | "options" | "roster" | "state" | "time"> {
+  readonly compaction: Compaction;
+  readonly disks: Pick<PeerDisks, "etcdUrlOf">;
+}
+
+export function needsOf(context: Context): Needs {
   const { state, time, compaction, options } = context;
   const { revision, floor, ownedShards, sideLog } = state.machine;
   const { ageMs, revisions, compactsForEtcd } = options.history;
@@ -75,7 +82,7 @@ export function needsOf(context: GroupContext): Needs {
 }
 
 /** The oldest hold. A backup that is registered in the root group but not yet here needs the entire history. */
-export function oldestHold({ state, homeState, time: { timeMs } }: GroupContext): Hold | undefined {
+export function oldestHold({ state, homeState, time: { timeMs } }: Context): Hold | undefined {
   const { compacted, sideLog } = state.machine;
   const own = sideLog.holds.live({ compacted, timeMs });
   const holds: Hold[] = [...own.values()].flatMap((backup) => backup.holds);
@@ -86,7 +93,7 @@ export function oldestHold({ state, homeState, time: { timeMs } }: GroupContext)
 }
 
 /** Logs a warning if a compaction up to `revision` discards changes that a live backup may still need. */
-export function warnOfOverride(context: GroupContext, revision: number, because: string): void {
+export function warnOfOverride(context: Context, revision: number, because: string): void {
   const { group, state, log } = context;
   const hold = oldestHold(context);
   const to = Math.min(revision, state.machine.revision);
@@ -95,6 +102,6 @@ export function warnOfOverride(context: GroupContext, revision: number, because:
 }
 
 /** Whether etcd clients can reach this group. */
-export function hasEtcdApi({ group, roster, disks }: GroupContext): boolean {
+export function hasEtcdApi({ group, roster, disks }: Context): boolean {
   return group === ROOT_GROUP && roster.members.some(({ id }) => disks.etcdUrlOf(id) !== undefined);
 }

@@ -16,8 +16,11 @@ import type { Group } from "../groups/group.ts";
 import type { Groups } from "../groups/groups.ts";
 import type { HealthChecks } from "../health/health-checks.ts";
 import type { Members } from "../members/members.ts";
-import type { NodeContext } from "../node-context.ts";
 import type { Arrival, Router } from "../requests/router.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { RootQuiescence } from "../members/root-quiescence.ts";
+import type { Space } from "../space/space.ts";
+import type { Survey } from "../leading/survey.ts";
 
 /**
  * A `quick` payload is handled immediately, because it gains nothing from batching. A `heartbeat` is quick too, and is
@@ -41,17 +44,23 @@ interface Receivers {
   readonly health: HealthChecks;
 }
 
+interface Context extends Pick<NodeBase, "clock" | "counters" | "storage"> {
+  readonly quiescence: RootQuiescence;
+  readonly space: Space;
+  readonly survey: Survey;
+}
+
 /** Routes incoming payloads: requests and replies to the router, and member messages to their group. */
 export class Demultiplexer {
   readonly #groups: Groups;
   readonly #router: Router;
   readonly #members: Members;
   readonly #health: HealthChecks;
-  readonly #context: NodeContext;
+  readonly #context: Context;
   /** Valid for consecutive requests in one datagram. Any other payload may change the permissions. */
   #arrival: Arrival | undefined;
 
-  constructor(context: NodeContext, { groups, router, members, health }: Receivers) {
+  constructor(context: Context, { groups, router, members, health }: Receivers) {
     this.#health = health;
     this.#groups = groups;
     this.#router = router;

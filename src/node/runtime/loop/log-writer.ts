@@ -2,20 +2,25 @@ import type { Commit } from "../base/commit-queue.ts";
 import { logWrites } from "../base/commit-queue.ts";
 import type { Groups } from "../groups/groups.ts";
 import type { PeerDisks } from "../members/peer-disks.ts";
-import type { NodeContext } from "../node-context.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { Survey } from "../leading/survey.ts";
 
 /** Used only for a counter. */
 const SLOW_WRITE_MS = 75;
+
+interface Context extends Pick<NodeBase, "clock" | "commits" | "counters" | "measures" | "storage"> {
+  readonly survey: Survey;
+}
 
 /** Writes log commits one at a time for all groups, and notifies each group when its writes are durable. */
 export class LogWriter {
   readonly #groups: Groups;
   readonly #disks: PeerDisks;
-  readonly #context: NodeContext;
+  readonly #context: Context;
   /** Called after each commit's effects are performed. Must start the next commit. */
   readonly #afterCommit: () => void;
 
-  constructor(context: NodeContext, groups: Groups, disks: PeerDisks, afterCommit: () => void) {
+  constructor(context: Context, groups: Groups, disks: PeerDisks, afterCommit: () => void) {
     this.#groups = groups;
     this.#disks = disks;
     this.#context = context;

@@ -13,11 +13,17 @@ import type { PrincipalsCopy } from "../keys/known-principals.ts";
 import type { Members } from "../members/members.ts";
 import { QUIESCENT_HEARTBEAT_MS } from "../members/root-quiescence.ts";
 import { Mover } from "../moves/mover.ts";
-import type { NodeContext } from "../node-context.ts";
 import type { Router } from "../requests/router.ts";
 import { DatagramQueue, type Deferrable } from "./datagram-queue.ts";
 import { Demultiplexer } from "./demultiplexer.ts";
 import { LogWriter } from "./log-writer.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { AuditNotes } from "../replica/audit-notes.ts";
+import type { NodeKeyring } from "../keys/node-keyring.ts";
+import type { RootQuiescence } from "../members/root-quiescence.ts";
+import type { LinkRights } from "../access/link-rights.ts";
+import type { Space } from "../space/space.ts";
+import type { Survey } from "../leading/survey.ts";
 
 /** Node's timers can fire early by up to this much. */
 const EARLY_MS = 1;
@@ -46,6 +52,15 @@ interface LoopParts {
   readonly lifetimes: LinkLifetimes | undefined;
 }
 
+interface Context extends Pick<NodeBase, "alarms" | "clock" | "commits" | "counters" | "gatewayStream" | "log" | "measures" | "network" | "onNews" | "random" | "roster" | "storage" | "transport"> {
+  readonly auditNotes: AuditNotes;
+  readonly keyring: NodeKeyring | undefined;
+  readonly quiescence: RootQuiescence;
+  readonly rights: LinkRights;
+  readonly space: Space;
+  readonly survey: Survey;
+}
+
 /**
  * Decides when a node does its work. Datagrams, finished commits and ticks are inputs. An iteration gathers the work that they
  * cause; at its end the node applies, proposes, sends, and begins the next commit. An input wakes the parts that it
@@ -67,7 +82,7 @@ interface LoopParts {
  * So slow timeouts need no deadline, and a forgotten one makes its work late by a heartbeat, but cannot stall it.
  */
 export class Loop {
-  readonly #context: NodeContext;
+  readonly #context: Context;
   readonly #parts: LoopParts;
   readonly #groups: Groups;
   readonly #timer: TickTimer;
@@ -81,7 +96,7 @@ export class Loop {
   #isStopped = false;
   #tickDueMs = Number.POSITIVE_INFINITY;
 
-  constructor(context: NodeContext, parts: LoopParts) {
+  constructor(context: Context, parts: LoopParts) {
     const { groups, router, members } = parts;
     this.#context = context;
     this.#parts = parts;

@@ -1,9 +1,12 @@
 import { EMPTY_BYTES, toHex } from "../../../core/base/bytes.ts";
 import type { NodeId } from "../../../core/base/ids.ts";
 import type { Member } from "../../../core/paxos/membership/membership.ts";
-import type { NodeContext } from "../node-context.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { PeerDisks } from "./peer-disks.ts";
 
-export type MemberRecords = Pick<NodeContext, "roster" | "disks" | "identity">;
+export interface MemberRecords extends Pick<NodeBase, "identity" | "roster"> {
+  readonly disks: Pick<PeerDisks, "incarnationOf">;
+}
 
 const DISK_BYTES = 4;
 

@@ -3,7 +3,8 @@ import { nodeId } from "../../../core/base/ids.ts";
 import { createdMsOf, hasOrigin } from "../../../core/base/incarnation.ts";
 import { memberOf } from "../../../core/paxos/membership/membership-step.ts";
 import type { PeerHello } from "../../../core/wire/members/hello-messages.ts";
-import type { NodeContext } from "../node-context.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { NodeKeyring } from "../keys/node-keyring.ts";
 
 const FIRST = nodeId(1);
 /** The epoch of a cluster whose membership has not changed since its first entry. */
@@ -13,7 +14,9 @@ const BOOTSTRAPPED_ACCESS_REVISION = 2;
 /** The start count recorded for a disk that this node knows of only indirectly. */
 const NEVER_MET = 0;
 
-type Context = Pick<NodeContext, "identity" | "roster" | "storage" | "commits" | "homeState" | "keyring">;
+interface Context extends Pick<NodeBase, "commits" | "homeState" | "identity" | "roster" | "storage"> {
+  readonly keyring: NodeKeyring | undefined;
+}
 
 type Conflict =
   | { readonly kind: "refused"; readonly code: "foreign"; readonly message: string }

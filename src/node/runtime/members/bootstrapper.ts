@@ -3,17 +3,17 @@ import { withDisks } from "../../../core/paxos/membership/bootstrap-entry.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import type { Value } from "../../../core/paxos/value.ts";
 import { MEMBERSHIP_CODEC } from "../../../core/wire/members/membership-codec.ts";
-import type { NodeContext } from "../node-context.ts";
 import type { Consensus } from "../replica/consensus.ts";
 import type { PeerDisks } from "./peer-disks.ts";
 import type { PeerLinks } from "./peer-links.ts";
+import type { NodeBase } from "../replica/context.ts";
 
 /** Missing members are logged only after this delay. Members that start together connect much sooner. */
 const TELL_AFTER_MS = 3_000;
 const ADVICE =
   "start them; if this cluster has held data before, never run kvd init on them: they may have the last copy";
 
-type Context = Pick<NodeContext, "identity" | "clock" | "roster" | "alarms" | "log" | "retire">;
+type Context = Pick<NodeBase, "alarms" | "clock" | "identity" | "log" | "retire" | "roster">;
 
 /**
  * The first log entry of a new cluster identifies each member's disk. The leader proposes it once it knows them all. This

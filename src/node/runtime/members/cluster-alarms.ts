@@ -2,14 +2,14 @@ import type { NodeId } from "../../../core/base/ids.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
 import { ALARMS_MAX, type Alarm } from "../../../core/wire/alarm.ts";
 import { type AlarmsMessage, encodeAlarms } from "../../../core/wire/members/alarm-codec.ts";
-import type { NodeContext } from "../node-context.ts";
 import type { PeerLinks } from "./peer-links.ts";
 import { SilentMembers } from "./silent-members.ts";
+import type { NodeBase } from "../replica/context.ts";
 
 /** Alarm changes within this period are batched, since many groups may raise alarms in quick succession. */
 const TELL_MS = 250;
 
-type Context = Pick<NodeContext, "name" | "clock" | "log" | "roster" | "alarms" | "transport">;
+type Context = Pick<NodeBase, "alarms" | "clock" | "log" | "name" | "roster" | "transport">;
 type Links = Pick<PeerLinks, "linkTo" | "memberOf">;
 
 /**

@@ -1,7 +1,7 @@
 import { HostNames } from "../../../core/transport/host-names.ts";
-import type { GroupCore } from "../group-context.ts";
+import type { GroupCore, NodeBase } from "../replica/context.ts";
 import { PinnedKeys } from "../keys/pinned-keys.ts";
-import type { MembersView, NodeContext } from "../node-context.ts";
+import type { NodeKeyring } from "../keys/node-keyring.ts";
 import { Bootstrapper } from "./bootstrapper.ts";
 import { ClusterAlarms } from "./cluster-alarms.ts";
 import { Handshakes } from "./handshakes.ts";
@@ -24,7 +24,7 @@ export class Members {
   readonly alarms: ClusterAlarms;
 
   constructor(
-    context: Omit<NodeContext, keyof MembersView | "rights" | "sources" | "survey">,
+    context: NodeBase & { readonly keyring: NodeKeyring | undefined },
     home: GroupCore,
   ) {
     const { clock, keys, lookup } = context;

@@ -23,8 +23,9 @@ import type {
 import type { Received } from "../../../core/wire/members/received.ts";
 import type { PeerRecord } from "../../storage/storage.ts";
 import type { PinnedKeys } from "../keys/pinned-keys.ts";
-import type { NodeContext } from "../node-context.ts";
 import { Bootstrap } from "./bootstrap.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { NodeKeyring } from "../keys/node-keyring.ts";
 
 const REJOIN_ADVICE = "rejoin with an empty directory (kvadm member join)";
 const REMOVED_ADVICE = `this node was removed from the cluster, and its id cannot be reused: ${REJOIN_ADVICE}`;
@@ -54,11 +55,12 @@ interface PeerDisk {
   met: { readonly isCopy: boolean; readonly version: ClusterVersion } | undefined;
 }
 
-type Context = Pick<
-  NodeContext,
-  "identity" | "roster" | "commits" | "storage" | "marks" | "random" | "homeState" | "keyring"
-> & {
-  readonly options: Pick<NodeContext["options"], "doorUrl">;
+interface Context extends Pick<NodeBase, "commits" | "homeState" | "identity" | "marks" | "options" | "random" | "roster" | "storage"> {
+  readonly keyring: NodeKeyring | undefined;
+}
+
+type Context = Pick<NodeBase, "commits" | "homeState" | "identity" | "marks" | "random" | "roster" | "storage"> & { readonly keyring: NodeKeyring | undefined; } & {
+  readonly options: Pick<Context["options"], "doorUrl">;
 };
 
 /** Why a member is rejected. */

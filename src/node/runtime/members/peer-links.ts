@@ -10,9 +10,9 @@ import type { PeerLocation } from "../../../core/wire/members/announcement-codec
 import { encodeHello } from "../../../core/wire/members/hello-codec.ts";
 import type { PeerHello } from "../../../core/wire/members/hello-messages.ts";
 import type { PinnedKeys } from "../keys/pinned-keys.ts";
-import type { NodeContext } from "../node-context.ts";
 import type { PeerDisks, PeerRefusal } from "./peer-disks.ts";
 import { PeerRoute } from "./peer-route.ts";
+import type { NodeBase } from "../replica/context.ts";
 
 /** The retry interval for connecting to an unresponsive member. */
 const RECONNECT_MS = 200;
@@ -46,7 +46,7 @@ interface Peer {
   retiring: { readonly link: LinkId; readonly dialAtMs: number } | undefined;
 }
 
-type Context = Pick<NodeContext, "identity" | "roster" | "transport">;
+type Context = Pick<NodeBase, "identity" | "roster" | "transport">;
 
 export type PeerVerdict =
   | { readonly kind: "welcome"; readonly reply: PeerHello; readonly replaces: readonly LinkId[] }

@@ -21,16 +21,16 @@ import {
 } from "../../../core/wire/members/announcement-codec.ts";
 import type { PeerHello } from "../../../core/wire/members/hello-messages.ts";
 import type { PinnedKeys } from "../keys/pinned-keys.ts";
-import type { NodeContext } from "../node-context.ts";
 import type { Consensus } from "../replica/consensus.ts";
 import type { PeerLinks } from "./peer-links.ts";
+import type { NodeBase } from "../replica/context.ts";
 
 /** A node is isolated after this long out of contact. A restart or an election takes less. */
 export const ISOLATION_MS = 5_000;
 /** A stranger is forgotten after this long without a hello. A member dials every few seconds. */
 const STRANGER_MS = 10_000;
 
-type Context = Pick<NodeContext, "self" | "name" | "roster" | "transport" | "clock" | "alarms" | "log">;
+type Context = Pick<NodeBase, "alarms" | "clock" | "log" | "name" | "roster" | "self" | "transport">;
 
 /** Keeps the pinned keys current, and reports the peers that need an operator's approval. */
 export class PeerTrust {

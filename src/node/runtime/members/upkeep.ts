@@ -2,14 +2,17 @@ import type { NodeId } from "../../../core/base/ids.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import { withVote } from "../../../core/paxos/membership/membership-step.ts";
 import { isSameAddress } from "../base/roster.ts";
-import type { NodeContext } from "../node-context.ts";
 import type { Consensus } from "../replica/consensus.ts";
 import { nextMembership } from "./next-membership.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { PeerLinks } from "./peer-links.ts";
 
 /** How long a member must keep up before it counts as caught up. */
 const KEPT_UP_MS = 1_000;
 
-type Context = Pick<NodeContext, "clock" | "roster" | "peers">;
+interface Context extends Pick<NodeBase, "clock" | "roster"> {
+  readonly peers: Pick<PeerLinks, "hasLastingKey">;
+}
 
 /**
  * Membership changes that a leader makes automatically, one at a time: it promotes joining members once they have caught up,

@@ -1,10 +1,10 @@
-import type { NodeContext } from "../node-context.ts";
 import type { PeerDisks } from "./peer-disks.ts";
+import type { NodeBase } from "../replica/context.ts";
 
 /** A running, reachable voter connects well within this time. */
 const MEETING_MS = 2_000;
 
-type Context = Pick<NodeContext, "clock" | "log" | "marks" | "roster" | "alarms">;
+type Context = Pick<NodeBase, "alarms" | "clock" | "log" | "marks" | "roster">;
 
 /**
  * A node started from a copy of its directory may have lost votes, which only the other voters can detect. It therefore

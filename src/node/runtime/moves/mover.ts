@@ -19,10 +19,10 @@ import type { ReplyBody } from "../../../core/wire/reply-messages.ts";
 import type { Request } from "../../../core/wire/request-messages.ts";
 import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
 import type { Groups } from "../groups/groups.ts";
-import type { NodeContext } from "../node-context.ts";
 import type { Router } from "../requests/router.ts";
 import { OwnRequests } from "../writes/encoded-command.ts";
 import { type Measure, MoveRoom, measureRequest } from "./move-room.ts";
+import type { NodeBase } from "../replica/context.ts";
 
 /** The initial request timeout. It is short because clients may wait for the move, and doubles for slow paths. */
 const ATTEMPT_MS = 600;
@@ -45,12 +45,14 @@ type Errand = MoveErrand | Measure;
 
 const BEGIN: MapChange = { kind: "begin-move" };
 
+type Context = Pick<NodeBase, "alarms" | "clock" | "log" | "random" | "roster">;
+
 /**
  * Runs on the root group's leader and moves shards to their targets in the map, one move and one request at a time. No
  * further throttling is needed, since each page waits for a commit alongside client writes.
  */
 export class Mover {
-  readonly #context: NodeContext;
+  readonly #context: Context;
   readonly #groups: Groups;
   readonly #router: Router;
   readonly #commands: OwnRequests;
@@ -70,7 +72,7 @@ export class Mover {
   #isIdle = false;
   #steady = { changes: -1, sinceMs: 0 };
 
-  constructor(context: NodeContext, groups: Groups, router: Router) {
+  constructor(context: Context, groups: Groups, router: Router) {
     this.#groups = groups;
     this.#router = router;
     this.#context = context;

@@ -1,9 +1,10 @@
 import { failure } from "../../../core/base/errors.ts";
 import { type Ballot, NOBODY, ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { Request } from "../../../core/wire/request-messages.ts";
-import type { GroupContext } from "../group-context.ts";
 import type { Group } from "../groups/group.ts";
 import type { Origin } from "../replies/replies.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Replies } from "../replies/replies.ts";
 
 /** An operator request that is waiting for a new leader. */
 interface WaitingOperator {
@@ -15,14 +16,18 @@ interface WaitingOperator {
   readonly mayBeSelf: boolean;
 }
 
+interface Context extends Pick<GroupBase, "clock" | "name" | "roster"> {
+  readonly replies: Replies;
+}
+
 /** Leadership transfer requests, which are answered once there is a new leader. */
 export class LeadershipTransfers {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   readonly #group: Pick<Group, "id" | "voters" | "consensus" | "step" | "placement">;
   #waiting: WaitingOperator[] = [];
 
   constructor(
-    context: GroupContext,
+    context: Context,
     group: Pick<Group, "id" | "voters" | "consensus" | "step" | "placement">,
   ) {
     this.#context = context;

@@ -9,11 +9,18 @@ import type { ChangeRefusal } from "../../../core/paxos/membership/change-refusa
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import type { ChangeMembersRequest, MemberStep } from "../../../core/wire/member-messages.ts";
 import type { ReplyBody } from "../../../core/wire/reply-messages.ts";
-import type { GroupContext } from "../group-context.ts";
 import type { Group } from "../groups/group.ts";
 import type { HealthChecks } from "../health/health-checks.ts";
 import { isAsWanted, nextMembership } from "../members/next-membership.ts";
 import type { Origin } from "../replies/replies.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { AuditNotes } from "../replica/audit-notes.ts";
+import type { PeerDisks } from "../members/peer-disks.ts";
+import type { NodeKeyring } from "../keys/node-keyring.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
+import type { Replies } from "../replies/replies.ts";
+import type { LinkRights } from "../access/link-rights.ts";
+import type { LinkSources } from "../access/link-sources.ts";
 
 /** The maximum number of pending requests. Further ones fail with `overloaded`. */
 const WAITING_MAX = 64;
@@ -35,19 +42,29 @@ interface WaitingChange {
   isChecking?: boolean;
 }
 
+interface Context extends Pick<GroupBase, "clock" | "consensus" | "identity" | "roster"> {
+  readonly auditNotes: AuditNotes;
+  readonly disks: Pick<PeerDisks, "incarnationOf">;
+  readonly keyring: NodeKeyring | undefined;
+  readonly peers: Pick<PeerLinks, "hasLastingKey">;
+  readonly replies: Replies;
+  readonly rights: LinkRights;
+  readonly sources: LinkSources;
+}
+
 /**
  * Membership changes that operators have requested from this leader. Each waits until it can start, and is answered once it
  * is settled. A request carries the epoch it applies to, so retrying it on another leader is idempotent.
  */
 export class MemberChanges {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   readonly #group: Pick<Group, "step" | "placement">;
   readonly #groups: { readonly map: ShardMap; readonly answering: readonly NodeId[] };
   readonly #health: Pick<HealthChecks, "collect">;
   #waiting: WaitingChange[] = [];
 
   constructor(
-    context: GroupContext,
+    context: Context,
     group: Pick<Group, "step" | "placement">,
     groups: { readonly map: ShardMap; readonly answering: readonly NodeId[] },
     health: Pick<HealthChecks, "collect">,

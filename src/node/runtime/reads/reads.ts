@@ -6,7 +6,6 @@ import { SuspensionClock } from "../../../core/base/suspension-clock.ts";
 import { QueueIndex } from "../../../core/kv/history/queue-index.ts";
 import { withoutValues } from "../../../core/kv/keys-only.ts";
 import type { Freshness } from "../../../core/wire/reply-messages.ts";
-import type { GroupContext } from "../group-context.ts";
 import type { Origin } from "../replies/replies.ts";
 import { awaitsSteps } from "./hidden-steps.ts";
 import { isPast, type PastRequest, pastAnswer } from "./past-answer.ts";
@@ -16,6 +15,8 @@ import { changesSinceArrival, readRefusal } from "./shard-reads.ts";
 import { Staleness } from "./staleness.ts";
 import { revisionAt, uncertaintyReason } from "./time-reads.ts";
 import { type Floor, isReached, type ReadRequest, type WaitingRead, WaitingReads } from "./waiting-reads.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Replies } from "../replies/replies.ts";
 
 const NO_LEADER = failure(
   "no_leader",
@@ -38,13 +39,17 @@ const PAUSE_ITERATIONS = 8;
  */
 const REVISION_WAIT = { share: 0.8, msMax: 60_000, readsMax: 4_096 };
 
+interface Context extends Pick<GroupBase, "bounds" | "clock" | "consensus" | "state" | "time"> {
+  readonly replies: Replies;
+}
+
 /**
  * Pending reads. A linearizable read obtains a confirmed read index and waits until it is applied. A sequential read waits
  * for the state its session has seen. A stale read uses the local state, unless that is too old or of unknown age, in which
  * case it also obtains a read index.
  */
 export class Reads {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   /** Serves historical reads over several iterations. */
   readonly #pastReads: Pick<PastReads, "add">;
   readonly #waiting = new WaitingReads();
@@ -56,7 +61,7 @@ export class Reads {
   #spentMs = 0;
   #pausedIterations = 0;
 
-  constructor(context: GroupContext, pastReads: Pick<PastReads, "add">) {
+  constructor(context: Context, pastReads: Pick<PastReads, "add">) {
     this.#context = context;
     this.#pastReads = pastReads;
     this.#ageClock = new SuspensionClock(context.clock);

@@ -9,7 +9,7 @@ import {
 import type { Notice } from "../../../core/paxos/effects.ts";
 import type { Fitness } from "../../../core/paxos/fitness.ts";
 import type { LeadMove } from "../../../core/wire/members/leading-codec.ts";
-import type { GroupContext } from "../group-context.ts";
+import type { GroupBase } from "./context.ts";
 
 /** A leader logs the first two as it begins a leadership transfer. Every member logs the last when one has succeeded. */
 export type PlacementNotice = { readonly target: NodeId } & (
@@ -37,13 +37,15 @@ export type FetchNotice =
   | { readonly kind: "snapshot-damaged"; readonly source: NodeId }
   | { readonly kind: "snapshot-installed"; readonly watermark: Slot };
 
+type Context = Pick<GroupBase, "alarms" | "counters" | "group" | "log" | "measures" | "roster">;
+
 /** Counts and logs protocol events. */
 export class Notices {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   /** The last ballot of each kind of notice that marks an election. */
   readonly #elected = new Map<"became-leader" | "serving", Ballot>();
 
-  constructor(context: GroupContext) {
+  constructor(context: Context) {
     this.#context = context;
   }
 

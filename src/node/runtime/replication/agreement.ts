@@ -3,13 +3,15 @@ import { formatStateHash } from "../../../core/kv/state-hash.ts";
 import type { Notice } from "../../../core/paxos/effects.ts";
 import type { Message } from "../../../core/paxos/messages.ts";
 import type { StatePoint } from "../../../core/wire/members/received.ts";
-import type { GroupContext } from "../group-context.ts";
+import type { GroupBase } from "../replica/context.ts";
 
 /**
  * The minimum time between leadership transfers by a leader whose state differs from most voters'. Without it,
  * leadership would rotate endlessly when all states differ.
  */
 const HAND_OVER_MS = 60_000;
+
+type Context = Pick<GroupBase, "alarms" | "group" | "groupRoster" | "log" | "marks" | "quarantine" | "self" | "state">;
 
 /**
  * Verifies that all members derive the same state from the same slots. Followers send their state hash in heartbeat
@@ -21,7 +23,7 @@ const HAND_OVER_MS = 60_000;
  * acknowledged write. That member is set aside. It preserves its log and state, and takes no part in the group.
  */
 export class Agreement {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   /** Per member, the last watermarks at which its hash matched and differed from this node's. */
   readonly #equal = new Map<NodeId, number>();
   readonly #differing = new Map<NodeId, number>();
@@ -30,7 +32,7 @@ export class Agreement {
   #isSetAside = false;
   #handedOverMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: GroupContext) {
+  constructor(context: Context) {
     this.#context = context;
     const reason = context.marks?.disagreementOf(context.group);
     if (reason !== undefined) this.#setAside(reason);

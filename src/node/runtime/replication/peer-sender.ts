@@ -14,24 +14,41 @@ import type { LinkId, Withdrawable } from "../../../core/transport/service.ts";
 import { encodePeer } from "../../../core/wire/members/peer-codec.ts";
 import { encodeQuiescence } from "../../../core/wire/members/quiescence-codec.ts";
 import { encodeSnapshotMessage, type SnapshotMessage } from "../../../core/wire/members/snapshot-codec.ts";
-import type { GroupContext } from "../group-context.ts";
 import { forwardedAmong } from "../writes/forwarded-writes.ts";
 import type { Agreement } from "./agreement.ts";
 import { LateAccepts } from "./late-accepts.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
+import type { Proposals } from "../writes/proposals.ts";
+import type { RootQuiescence } from "../members/root-quiescence.ts";
+import type { ResultLevels } from "../writes/result-levels.ts";
+import type { Space } from "../space/space.ts";
+import type { PeerTrust } from "../members/peer-trust.ts";
+import type { Vouching } from "../members/vouching.ts";
 
 /** Messages that do not depend on the sender's promises. */
 const LEARNING: ReadonlySet<Message["kind"]> = new Set(["fetch", "chosen", "read-index"]);
 
+interface Context extends Pick<GroupBase, "clock" | "consensus" | "counters" | "group" | "groupRoster" | "self" | "time" | "transport"> {
+  readonly peers: Pick<PeerLinks, "linkTo">;
+  readonly proposals: Proposals;
+  readonly quiescence: RootQuiescence;
+  readonly resultLevels: ResultLevels;
+  readonly space: Space;
+  readonly trust: Pick<PeerTrust, "newcomers"> | undefined;
+  readonly vouching: Pick<Vouching, "mayVote">;
+}
+
 /** Sends a group's messages to its members. A disconnected member misses them and catches up later. */
 export class PeerSender {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   readonly #agreement: Pick<Agreement, "toTell" | "isSetAside">;
   /** Root group only, because links do not have enough buffer memory for every group. */
   readonly #late: LateAccepts | undefined;
   /** One past the highest slot that this process has written to its disk. Heartbeats report it. */
   durableEnd = 0;
 
-  constructor(context: GroupContext, agreement: Pick<Agreement, "toTell" | "isSetAside">) {
+  constructor(context: Context, agreement: Pick<Agreement, "toTell" | "isSetAside">) {
     this.#context = context;
     this.#agreement = agreement;
     this.#late = context.group === ROOT_GROUP ? new LateAccepts() : undefined;

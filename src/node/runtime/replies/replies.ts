@@ -9,8 +9,11 @@ import { OWN_LINK } from "../access/link-rights.ts";
 import type { AnswerObserver } from "../base/node-recorder.ts";
 import type { Timed } from "../leading/traffic-meter.ts";
 import type { Meter } from "../metrics/load.ts";
-import type { NodeContext } from "../node-context.ts";
 import type { GatewayCall } from "./gateway-port.ts";
+import type { NodeBase, ReplyHead } from "../replica/context.ts";
+import type { Bootstrapper } from "../members/bootstrapper.ts";
+import type { Refusals } from "../access/refusals.ts";
+import type { Survey } from "../leading/survey.ts";
 
 /** Where to send a reply: a link and the sender's request id. */
 export interface Origin {
@@ -35,27 +38,24 @@ export interface Origin {
   onApplied?: (outcome: CommandOutcome) => void;
 }
 
-/** The fields of every reply besides its body. The group keeps them up to date. */
-export interface ReplyHead {
-  /** All lower slots are applied. A session that has seen this reply must never read older state. Set only by the root group. */
-  applied: Slot;
-  /** The store's revision at that slot. */
-  revision: number;
-  leader: LeaderHint | undefined;
-}
-
 const UNDELIVERABLE = failure(
   "overloaded",
   "unknown",
   "too many earlier replies are still waiting for delivery; try again later",
 );
 
+interface Context extends Pick<NodeBase, "counters" | "measures" | "name" | "transport"> {
+  readonly bootstrapper: Pick<Bootstrapper, "reason">;
+  readonly refusals: Refusals;
+  readonly survey: Survey;
+}
+
 /** Sends the replies for one group. */
 export class Replies {
-  readonly #context: NodeContext;
+  readonly #context: Context;
   readonly head: ReplyHead;
 
-  constructor(context: NodeContext, head: ReplyHead) {
+  constructor(context: Context, head: ReplyHead) {
     this.#context = context;
     this.head = head;
   }

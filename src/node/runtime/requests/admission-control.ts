@@ -8,11 +8,11 @@ import type { Command } from "../../../core/kv/command.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
 import type { Reply } from "../../../core/wire/reply-messages.ts";
 import type { Request } from "../../../core/wire/request-messages.ts";
-import type { NodeContext } from "../node-context.ts";
 import { CALLER_GONE } from "../replies/gateway-port.ts";
 import type { Origin } from "../replies/replies.ts";
 import { Overload } from "./overload.ts";
 import type { Relay } from "./relay.ts";
+import type { NodeBase } from "../replica/context.ts";
 
 /** The maximum number of retries that share one write's reply. Further retries are queued. */
 const REPEATS_MAX = 4;
@@ -56,10 +56,12 @@ export interface AdmissionHandler {
 
 const NO_REPEATS: readonly Origin[] = [];
 
+type Context = Pick<NodeBase, "alarms" | "clock" | "counters" | "gatewayStream">;
+
 /** The node's fair queue. It tracks every data request from arrival to reply. */
 export class AdmissionControl {
   readonly overload: Overload;
-  readonly #context: NodeContext;
+  readonly #context: Context;
   readonly #relay: Pick<Relay, "refuse" | "replies">;
   readonly #handler: AdmissionHandler;
   readonly #queue: FairQueue<RequestJob>;
@@ -69,7 +71,7 @@ export class AdmissionControl {
   /** Replies that the gateway may not have read yet, with their sizes. */
   readonly #unread: (readonly [Ticket<RequestJob>, number])[] = [];
 
-  constructor(context: NodeContext, relay: Pick<Relay, "refuse" | "replies">, handler: AdmissionHandler) {
+  constructor(context: Context, relay: Pick<Relay, "refuse" | "replies">, handler: AdmissionHandler) {
     this.#context = context;
     this.#relay = relay;
     this.#handler = handler;

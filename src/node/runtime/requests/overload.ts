@@ -1,5 +1,5 @@
 import { COUNTED_PRINCIPALS_MAX } from "../metrics/load.ts";
-import type { NodeContext } from "../node-context.ts";
+import type { NodeBase } from "../replica/context.ts";
 
 /** Queues report once a second. The alarm stays active if one report is missed. */
 const LASTS_MS = 2_500;
@@ -10,13 +10,13 @@ const OTHERS = "(others)";
 
 /** Reports who is overloading this node, with an alarm and a counter of overloaded seconds. */
 export class Overload {
-  readonly #context: Pick<NodeContext, "alarms" | "counters">;
+  readonly #context: Pick<NodeBase, "alarms" | "counters">;
   /** The senders currently causing overload, each with the time of its last report. */
   readonly #reportedMs = new Map<string, number>();
   /** The senders that have their own counter. */
   readonly #counted = new Set<string>();
 
-  constructor(context: Pick<NodeContext, "alarms" | "counters">) {
+  constructor(context: Pick<NodeBase, "alarms" | "counters">) {
     this.#context = context;
   }
 

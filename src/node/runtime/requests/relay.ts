@@ -12,10 +12,15 @@ import type { Reply } from "../../../core/wire/reply-messages.ts";
 import type { Request, Routing } from "../../../core/wire/request-messages.ts";
 import type { Group } from "../groups/group.ts";
 import { type Groups, ROOT_GROUP_UNAVAILABLE } from "../groups/groups.ts";
-import type { NodeContext } from "../node-context.ts";
 import type { Origin } from "../replies/replies.ts";
 import { Replies } from "../replies/replies.ts";
 import { answers, type WriteIdentity } from "../writes/awaited-slots.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { Bootstrapper } from "../members/bootstrapper.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
+import type { Refusals } from "../access/refusals.ts";
+import type { LinkRights } from "../access/link-rights.ts";
+import type { Survey } from "../leading/survey.ts";
 
 /** The maximum number of forwarded requests in flight. Further ones fail with `overloaded`. */
 const RELAYED_MAX = 65_536;
@@ -37,6 +42,14 @@ interface Relayed {
   readonly deadlineMs: number;
 }
 
+interface Context extends Pick<NodeBase, "clock" | "counters" | "measures" | "name" | "roster" | "self" | "transport"> {
+  readonly bootstrapper: Pick<Bootstrapper, "reason">;
+  readonly peers: Pick<PeerLinks, "linkTo">;
+  readonly refusals: Refusals;
+  readonly rights: LinkRights;
+  readonly survey: Survey;
+}
+
 /**
  * Forwards a write or a read at a recent time to its group's leader, and any request for a group that is not here to a
  * member of that group. This lets any node serve any key. The sender has already been authorized here.
@@ -44,7 +57,7 @@ interface Relayed {
 export class Relay {
   /** Sends replies for groups that this node does not host. */
   readonly replies: Replies;
-  readonly #context: NodeContext;
+  readonly #context: Context;
   readonly #groups: Pick<Groups, "home" | "all" | "map" | "isCurrent">;
   readonly #byId = new Map<number, Relayed>();
   /** Relayed watch ids, keyed by origin. */
@@ -57,7 +70,7 @@ export class Relay {
   readonly #failedMs = new Map<NodeId, number>();
   #nextId = 1;
 
-  constructor(context: NodeContext, groups: Pick<Groups, "home" | "all" | "map" | "isCurrent">) {
+  constructor(context: Context, groups: Pick<Groups, "home" | "all" | "map" | "isCurrent">) {
     this.#groups = groups;
     this.#context = context;
     this.replies = new Replies(context, { applied: slot(0), revision: 0, leader: undefined });

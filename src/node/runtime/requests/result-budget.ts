@@ -14,9 +14,10 @@ import { addedBytes } from "../../../core/kv/exactly-once/exactly-once.ts";
 import { storedOutcome } from "../../../core/kv/outcome.ts";
 import { MOVE_STEP } from "../../../core/kv/shards/move-step.ts";
 import type { Group } from "../groups/group.ts";
-import type { NodeContext } from "../node-context.ts";
 import type { Origin } from "../replies/replies.ts";
 import { type EncodedCommand, isExecuted } from "../writes/encoded-command.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { ResultLevels } from "../writes/result-levels.ts";
 
 /** About two million small results fit in its shared part. */
 export const RESULTS_BYTES_MAX = 2 ** 31;
@@ -39,7 +40,9 @@ const UNCHARGED_PART = 1 / 256;
 /** A write with an idempotency key has a later deadline than this, and one with the default timeout an earlier one. */
 const LASTING_MS = 5 * 60_000;
 
-type Context = Pick<NodeContext, "alarms" | "clock" | "options" | "resultLevels" | "roster">;
+interface Context extends Pick<NodeBase, "alarms" | "clock" | "options" | "roster"> {
+  readonly resultLevels: ResultLevels;
+}
 
 /** Decides at a leader whether there is memory for a write's result. */
 export class ResultBudget {

@@ -22,7 +22,6 @@ import type { Group } from "../groups/group.ts";
 import { type Groups, ROOT_GROUP_UNAVAILABLE } from "../groups/groups.ts";
 import type { Status } from "../health/status.ts";
 import { isDataRequest, type Meter } from "../metrics/load.ts";
-import type { NodeContext } from "../node-context.ts";
 import {
   type DefragmentRequests,
   isOperatorRequest,
@@ -39,6 +38,13 @@ import { Authorizer, restricted, type Write } from "./authorizer.ts";
 import type { Relay } from "./relay.ts";
 import { ResultBudget } from "./result-budget.ts";
 import { WaitNotices } from "./wait-notices.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { NodeKeyring } from "../keys/node-keyring.ts";
+import type { Proposals } from "../writes/proposals.ts";
+import type { ResultLevels } from "../writes/result-levels.ts";
+import type { LinkRights } from "../access/link-rights.ts";
+import type { LinkSources } from "../access/link-sources.ts";
+import type { Vouching } from "../members/vouching.ts";
 
 /** The context shared by all requests in a packet. */
 export interface Arrival {
@@ -63,13 +69,22 @@ const TIMED = new Set<Request["kind"]>(["mutate", "get", "range", "leases", "his
 /** The fraction of its timeout that a request may spend queued. The rest allows for unknown network delay. */
 const WAITING_PART = 0.8;
 
+interface Context extends Pick<NodeBase, "alarms" | "bounds" | "clock" | "counters" | "crypto" | "gatewayStream" | "identity" | "load" | "name" | "options" | "recorder" | "roster" | "self"> {
+  readonly keyring: NodeKeyring | undefined;
+  readonly proposals: Proposals;
+  readonly resultLevels: ResultLevels;
+  readonly rights: LinkRights;
+  readonly sources: LinkSources;
+  readonly vouching: Pick<Vouching, "mayVote">;
+}
+
 /** Routes each request through authorization and admission control to its handler. */
 export class Router {
   readonly admission: AdmissionControl;
   readonly waitNotices: WaitNotices;
   readonly gateway: GatewayPort;
   readonly relay: Relay;
-  readonly #context: NodeContext;
+  readonly #context: Context;
   readonly #groups: Pick<
     Groups,
     "home" | "all" | "answering" | "map" | "isCurrent" | "get" | "wake" | "salvage"
@@ -85,7 +100,7 @@ export class Router {
   #leader: NodeId = NOBODY;
 
   constructor(
-    context: NodeContext,
+    context: Context,
     groups: Pick<Groups, "home" | "all" | "answering" | "map" | "isCurrent" | "get" | "wake" | "salvage"> &
       DefragmentRequests,
     relay: Relay,

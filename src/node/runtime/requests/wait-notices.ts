@@ -1,6 +1,7 @@
 import type { LinkId } from "../../../core/transport/service.ts";
-import type { NodeContext } from "../node-context.ts";
 import type { Replies } from "../replies/replies.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { LinkRights } from "../access/link-rights.ts";
 
 /** Shorter waits do not trigger the client's failure detection. */
 const TOLD_WAIT_MS_MIN = 100;
@@ -14,12 +15,12 @@ const GROWTH = 1.5;
  * which adds load and would sustain the overload indefinitely.
  */
 export class WaitNotices {
-  readonly #context: Pick<NodeContext, "clock" | "rights">;
+  readonly #context: Pick<NodeBase, "clock"> & { readonly rights: LinkRights; };
   readonly #home: { readonly replies: Pick<Replies, "notify"> };
   readonly #told = new Map<LinkId, { readonly atMs: number; readonly waitMs: number }>();
 
   constructor(
-    context: Pick<NodeContext, "clock" | "rights">,
+    context: Pick<NodeBase, "clock"> & { readonly rights: LinkRights; },
     home: { readonly replies: Pick<Replies, "notify"> },
   ) {
     this.#context = context;

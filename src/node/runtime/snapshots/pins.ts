@@ -1,5 +1,6 @@
 import type { NodeId, Slot } from "../../../core/base/ids.ts";
-import type { GroupContext } from "../group-context.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Space } from "../space/space.ts";
 
 /** The grace period after a member's last request, in which it can restart or fetch the subsequent log. */
 const PIN_MS = 60_000;
@@ -8,7 +9,9 @@ const FETCHING_MS = 10_000;
 /** A member catching up from the log requests its next page well within this time. */
 export const LOG_PIN_MS = 2_000;
 
-type Context = Pick<GroupContext, "consensus" | "space" | "group" | "roster" | "state">;
+interface Context extends Pick<GroupBase, "consensus" | "group" | "roster" | "state"> {
+  readonly space: Space;
+}
 
 /** A member's claim on the snapshot and the log. */
 interface Pin {

@@ -11,9 +11,10 @@ import {
   type SnapshotOutline,
   type SnapshotReceiver,
 } from "../../storage/snapshot.ts";
-import type { GroupContext } from "../group-context.ts";
 import type { Notices } from "../replica/notices.ts";
 import type { PeerSender } from "../replication/peer-sender.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Space } from "../space/space.ts";
 
 /** A member that does not answer a snapshot request within this time is skipped. */
 const ANSWER_MS = 1000;
@@ -105,13 +106,17 @@ type State =
 
 const IDLE: State = { kind: "idle", untilMs: 0 };
 
+interface Context extends Pick<GroupBase, "clock" | "consensus" | "snapshotStorage"> {
+  readonly space: Space;
+}
+
 /**
  * Fetches a snapshot from another member. The transfer is pipelined: this node pulls a window of chunks and builds a state
  * from them while the sender is still writing. Chunks already in the new state are not fetched again as long as some member
  * has the same snapshot. The transfer survives a restart of this node, and of the sender once the manifest has arrived.
  */
 export class SnapshotFetch {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   readonly #peerSender: Pick<PeerSender, "sendSnapshot" | "linked">;
   readonly #notices: Pick<Notices, "add">;
   #state: State = IDLE;
@@ -133,7 +138,7 @@ export class SnapshotFetch {
   limit: string | undefined;
 
   constructor(
-    context: GroupContext,
+    context: Context,
     peerSender: Pick<PeerSender, "sendSnapshot" | "linked">,
     notices: Pick<Notices, "add">,
   ) {

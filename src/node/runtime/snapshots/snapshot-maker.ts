@@ -6,7 +6,8 @@ import {
 } from "../../../core/base/limits.ts";
 import type { SnapshotManifest } from "../../storage/snapshot.ts";
 import type { SnapshotPeriod } from "../base/node-options.ts";
-import type { GroupContext } from "../group-context.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Space } from "../space/space.ts";
 
 export const SNAPSHOT_PERIOD: SnapshotPeriod = {
   slots: SNAPSHOT_PERIOD_SLOTS,
@@ -16,12 +17,16 @@ export const SNAPSHOT_PERIOD: SnapshotPeriod = {
 /** The retry delay after a snapshot was aborted for lack of space. */
 const NO_SPACE_MS = 10_000;
 
+interface Context extends Pick<GroupBase, "clock" | "random" | "snapshotStorage" | "state"> {
+  readonly space: Space;
+}
+
 /**
  * Creates snapshots of this node's state: periodically if the node retains one, and on demand when a member or an
  * operator needs a newer one.
  */
 export class SnapshotMaker {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   readonly #period: SnapshotPeriod;
   /** The bytes applied since the last snapshot started. */
   #bytes = 0;
@@ -37,7 +42,7 @@ export class SnapshotMaker {
   /** Set to force a new snapshot, however recent the last one is. Becomes `refused` if the disk has no space. */
   renewal: "wanted" | "begun" | "done" | "refused" = "done";
 
-  constructor(context: GroupContext, period: SnapshotPeriod) {
+  constructor(context: Context, period: SnapshotPeriod) {
     this.#context = context;
     this.#period = period;
   }

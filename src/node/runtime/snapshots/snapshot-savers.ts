@@ -4,8 +4,9 @@ import type { LinkId } from "../../../core/transport/service.ts";
 import type { ReplyBody } from "../../../core/wire/reply-messages.ts";
 import type { Request, SnapshotRequest } from "../../../core/wire/request-messages.ts";
 import type { SnapshotManifest } from "../../storage/snapshot.ts";
-import type { GroupContext } from "../group-context.ts";
 import type { SnapshotMaker } from "./snapshot-maker.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { LinkSources } from "../access/link-sources.ts";
 
 /** An operator's download is considered abandoned after this idle time, and the snapshot may be replaced. */
 const SAVING_MS = 30_000;
@@ -20,17 +21,21 @@ export interface RequestTime {
   readonly timeMs: number;
 }
 
+interface Context extends Pick<GroupBase, "consensus" | "snapshotStorage" | "state"> {
+  readonly sources: LinkSources;
+}
+
 /**
  * Serves snapshot downloads to operators. The snapshot is not replaced during a download. No log is kept for them,
  * since a cluster restored from the snapshot does not continue this one.
  */
 export class SnapshotSavers {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   readonly #maker: Pick<SnapshotMaker, "want" | "hasSpace" | "limit">;
   /** The time of the last request on each link. */
   readonly #asked = new Map<LinkId, number>();
 
-  constructor(context: GroupContext, maker: Pick<SnapshotMaker, "want" | "hasSpace" | "limit">) {
+  constructor(context: Context, maker: Pick<SnapshotMaker, "want" | "hasSpace" | "limit">) {
     this.#context = context;
     this.#maker = maker;
   }

@@ -3,10 +3,10 @@ import type { NodeId } from "../../../core/base/ids.ts";
 import type { SentCopy } from "../../../core/wire/disk-metrics.ts";
 import { NO_SNAPSHOT, type SnapshotMessage } from "../../../core/wire/members/snapshot-codec.ts";
 import type { SnapshotDraft } from "../../storage/snapshot.ts";
-import type { GroupContext } from "../group-context.ts";
 import type { PeerSender } from "../replication/peer-sender.ts";
 import type { Pins } from "./pins.ts";
 import type { SnapshotMaker } from "./snapshot-maker.ts";
+import type { GroupBase } from "../replica/context.ts";
 
 type Offer = Extract<SnapshotMessage, { kind: "snapshot-offer" }>;
 type ChunkAsk = Extract<SnapshotMessage, { kind: "chunk-ask" }>;
@@ -36,15 +36,17 @@ const SILENCE_MS = 7000;
 /** Shorter intervals do not give a meaningful rate. */
 const RATE_MS_MIN = 500;
 
+type Context = Pick<GroupBase, "consensus" | "snapshotStorage" | "state">;
+
 /** Offers this node's snapshot to members that need one, and serves chunks as soon as they are written. */
 export class SnapshotServer {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   readonly #maker: Maker;
   readonly #peerSender: Pick<PeerSender, "sendSnapshot">;
   readonly #pins: Pins;
   readonly #transfers = new Map<NodeId, Transfer>();
 
-  constructor(context: GroupContext, maker: Maker, peerSender: Pick<PeerSender, "sendSnapshot">, pins: Pins) {
+  constructor(context: Context, maker: Maker, peerSender: Pick<PeerSender, "sendSnapshot">, pins: Pins) {
     this.#context = context;
     this.#maker = maker;
     this.#peerSender = peerSender;

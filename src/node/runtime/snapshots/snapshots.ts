@@ -5,7 +5,6 @@ import { isOnlyVoter } from "../../../core/paxos/membership/membership-step.ts";
 import type { SnapshotMessage } from "../../../core/wire/members/snapshot-codec.ts";
 import type { DefragmentHooks, DefragmentOutcome } from "../../storage/storage.ts";
 import { WASTE } from "../base/node-options.ts";
-import type { GroupContext } from "../group-context.ts";
 import type { Notices } from "../replica/notices.ts";
 import type { PeerSender } from "../replication/peer-sender.ts";
 import { Pins } from "./pins.ts";
@@ -13,11 +12,19 @@ import { type ReadyState, SnapshotFetch } from "./snapshot-fetch.ts";
 import { SnapshotMaker } from "./snapshot-maker.ts";
 import { SnapshotSavers } from "./snapshot-savers.ts";
 import { SnapshotServer } from "./snapshot-server.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { LinkSources } from "../access/link-sources.ts";
+import type { Space } from "../space/space.ts";
 
 /** A temporary snapshot is retained this long after its last use, so that a transfer can resume. */
 const RESUMABLE_MS = 45_000;
 /** The maximum time that a snapshot keeps data that the state has discarded. */
 const STALE_MS = 24 * 3_600_000;
+
+interface Context extends Pick<GroupBase, "alarms" | "clock" | "consensus" | "group" | "options" | "random" | "roster" | "self" | "snapshotStorage" | "state" | "storage" | "time"> {
+  readonly sources: LinkSources;
+  readonly space: Space;
+}
 
 /**
  * Manages a group's snapshots on this node. The log is truncated, so a member that is far behind, new, or has lost its
@@ -29,7 +36,7 @@ const STALE_MS = 24 * 3_600_000;
  * snapshots soon after use.
  */
 export class Snapshots {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   readonly #maker: SnapshotMaker;
   readonly server: SnapshotServer;
   readonly pins: Pins;
@@ -41,7 +48,7 @@ export class Snapshots {
   /** When the snapshot was last written or fetched, or else first seen. */
   #usedMs: number | undefined;
 
-  constructor(context: GroupContext, peerSender: PeerSender, notices: Pick<Notices, "add">) {
+  constructor(context: Context, peerSender: PeerSender, notices: Pick<Notices, "add">) {
     this.#context = context;
     this.#maker = new SnapshotMaker(context, context.options.snapshotPeriod);
     this.pins = new Pins(context);

@@ -1,10 +1,11 @@
 import type { NodeId } from "../../../core/base/ids.ts";
 import { UNTOUCHED_DIVISOR } from "../../../core/base/limits.ts";
 import type { SpaceReport } from "../../../core/wire/members/received.ts";
-import type { GroupContext } from "../group-context.ts";
 import { deleteBytes, LASTING_PART, rewrittenBytes } from "./delete-size.ts";
 import { EXHAUSTED_PART } from "./pressure.ts";
 import { PAGE_FACTOR } from "./room.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { MemberSpace } from "./member-space.ts";
 
 /** However full a disk is, deletes may take this part of what is left between two compactions, or else nothing could be freed. */
 const ALLOWANCE_PART = 1 / 16;
@@ -32,15 +33,19 @@ interface Mark {
   readonly atMs: number;
 }
 
+interface Context extends Pick<GroupBase, "clock" | "groupRoster" | "self" | "state"> {
+  readonly memberSpace: MemberSpace;
+}
+
 /** Derives the room for deletes from the members' reports, and from the applied deletes that those do not show yet. */
 export class DeleteRoom {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   /** Oldest first. All reports are taken to include the first one. */
   readonly #marks: [Mark, ...Mark[]] = [{ applied: 0, keys: 0, bytes: 0, atMs: 0 }];
   /** The total at which the allowance was last whole. */
   #repaidBytes = 0;
 
-  constructor(context: GroupContext) {
+  constructor(context: Context) {
     this.#context = context;
   }
 

@@ -1,6 +1,7 @@
 import type { Fitness } from "../../../core/paxos/fitness.ts";
-import type { NodeContext } from "../node-context.ts";
 import type { State } from "../state/state.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { Space } from "./space.ts";
 
 /** The current condition of the node's disks, which all its groups share. */
 export interface DiskCondition {
@@ -13,7 +14,7 @@ export const SOUND_DISK: DiskCondition = { fitness: "fit", storesEntries: true }
 
 /** Checks free space and stalled writes, and raises or clears the corresponding alarms. */
 export function examineDisks(
-  { space, storage, alarms }: Pick<NodeContext, "space" | "storage" | "alarms">,
+  { space, storage, alarms }: Pick<NodeBase, "alarms" | "storage"> & { readonly space: Space; },
   states: readonly Pick<State, "bytes" | "isStalled">[],
 ): DiskCondition {
   space.look({ logBytes: storage.logBytes(), stateBytes: states.reduce((sum, { bytes }) => sum + bytes, 0) });
@@ -32,7 +33,7 @@ export function examineDisks(
 }
 
 /** Raises or clears the alarm for files that were deleted or replaced under the node. */
-export function examineFiles({ ownFiles, alarms }: Pick<NodeContext, "ownFiles" | "alarms">): void {
+export function examineFiles({ ownFiles, alarms }: Pick<NodeBase, "alarms" | "ownFiles">): void {
   const loss = ownFiles?.loss();
   if (loss === undefined) alarms.clear("files_lost");
   else

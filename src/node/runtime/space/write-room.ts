@@ -8,10 +8,12 @@
 
 import { type Failure, failure } from "../../../core/base/errors.ts";
 import type { NodeId } from "../../../core/base/ids.ts";
-import type { GroupContext } from "../group-context.ts";
 import { storesEntries } from "./delete-room.ts";
 import { CRITICAL_PART } from "./pressure.ts";
 import { FREEING, RECLAIM_ADVICE, storedBytesOf } from "./space.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { MemberSpace } from "./member-space.ts";
+import type { Space } from "./space.ts";
 
 /** Longer than the pause between a client's attempts. */
 const SHORTAGE_MS = 3_000;
@@ -22,14 +24,19 @@ interface Share {
   readonly bytes: number;
 }
 
+interface Context extends Pick<GroupBase, "clock" | "group" | "groupRoster" | "roster" | "self"> {
+  readonly memberSpace: MemberSpace;
+  readonly space: Space;
+}
+
 /** Fits a leader's writes to the disk space of its group. */
 export class WriteRoom {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   /** How far `Space.admitted.totalBytes` may grow. Computed when an iteration first needs it. */
   #limitBytes: number | undefined;
   #shortUntilMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: GroupContext) {
+  constructor(context: Context) {
     this.#context = context;
   }
 

@@ -10,13 +10,14 @@ import { keyText } from "../../../core/kv/key-text.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
 import type { AnswerOf } from "../../../core/wire/reply-messages.ts";
 import type { WatchRequest } from "../../../core/wire/request-messages.ts";
-import type { GroupContext } from "../group-context.ts";
 import { watchEnd } from "../reads/shard-reads.ts";
 import type { Origin } from "../replies/replies.ts";
 import { isWanted, previousRecord, scanHistory } from "./history-scan.ts";
 import { type LateWatch, skipUntouched } from "./missed-events.ts";
 import { RowSummaries } from "./row-summaries.ts";
 import { WatchPage } from "./watch-page.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Replies } from "../replies/replies.ts";
 
 /** The maximum number of pending watches. Further ones fail with `overloaded`. Each uses about a kilobyte. */
 export const WATCHES_MAX = 65_536;
@@ -33,6 +34,10 @@ interface Watch extends LateWatch {
   readonly giveUpMs: number;
 }
 
+interface Context extends Pick<GroupBase, "bounds" | "consensus" | "gatewayStream" | "state"> {
+  readonly replies: Replies;
+}
+
 /**
  * Pending watches. Each receives one page of events as soon as any are available, and the client resumes from the end
  * of that page. Up-to-date watches are live: events are dispatched to them by key. The others catch up by scanning past
@@ -42,7 +47,7 @@ interface Watch extends LateWatch {
  * wait, until its page is full or it has passed a whole revision.
  */
 export class Watches {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   /** The watches that are catching up, in the order in which they will run. */
   readonly #behind = new Set<Watch>();
   /**
@@ -69,7 +74,7 @@ export class Watches {
   /** No watch times out before this. */
   #nextDeadlineMs = Number.POSITIVE_INFINITY;
 
-  constructor(context: GroupContext) {
+  constructor(context: Context) {
     this.#context = context;
     this.#summaries = new RowSummaries(context.bounds);
     this.#told = context.state.events.revision;

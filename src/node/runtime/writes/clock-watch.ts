@@ -9,8 +9,9 @@ import {
 import { AUDIT_NOTES } from "../../../core/kv/audit/entry.ts";
 import type { Operation } from "../../../core/kv/command.ts";
 import { changesAround, SKEW_MS_MAX } from "../../../core/kv/history/revision-at.ts";
-import type { GroupContext } from "../group-context.ts";
 import { hasGapAt } from "../reads/time-reads.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { AuditNotes } from "../replica/audit-notes.ts";
 
 /** Synchronized clocks differ by less than this. */
 const BEHIND_MS_MAX = 2_000;
@@ -19,7 +20,9 @@ const LOOK_MS_MAX = 5_000;
 /** A note that has not reached the audit trail after this long is resubmitted. */
 const FILING_MS = 10_000;
 
-type Context = Pick<GroupContext, "group" | "clock" | "state" | "auditNotes">;
+interface Context extends Pick<GroupBase, "clock" | "group" | "state"> {
+  readonly auditNotes: AuditNotes;
+}
 
 /** Compares the leader's wall clock with change timestamps, and records clock uncertainty in the audit trail. */
 export class ClockWatch {

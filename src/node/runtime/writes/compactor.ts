@@ -1,17 +1,24 @@
-import type { GroupContext } from "../group-context.ts";
 import { discardable, needsOf, oldestHold, warnOfOverride } from "../history/retention.ts";
 import { encodedCommand } from "./encoded-command.ts";
 import type { Admitted } from "./proposals.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Compaction } from "../history/compaction.ts";
+import type { PeerDisks } from "../members/peer-disks.ts";
 
 /** The interval between a leader's compaction checks. */
 const LOOK_MS = 5000;
 
+interface Context extends Pick<GroupBase, "clock" | "group" | "log" | "options" | "roster" | "state" | "time"> {
+  readonly compaction: Compaction;
+  readonly disks: Pick<PeerDisks, "etcdUrlOf">;
+}
+
 /** Enforces the policy in `retention.ts` on the leader, for both periodic and requested compactions. */
 export class Compactor {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   #lookedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: GroupContext) {
+  constructor(context: Context) {
     this.#context = context;
   }
 

@@ -13,7 +13,6 @@ import type { Slot } from "../../../core/base/ids.ts";
 import { KEY_BYTES_MAX, SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import type { Operation, OperationOf } from "../../../core/kv/command.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
-import type { GroupContext } from "../group-context.ts";
 import { ALLOWANCE_BYTES_MIN, DeleteRoom, type Room } from "../space/delete-room.ts";
 import {
   type Deletion,
@@ -29,6 +28,9 @@ import {
 import { FREEING, mebibytes } from "../space/space.ts";
 import { encodedCommand, isExecuted } from "./encoded-command.ts";
 import type { Admitted } from "./proposals.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { MemberSpace } from "../space/member-space.ts";
+import type { Space } from "../space/space.ts";
 
 /** A small delete needs room only on a quorum. One full follower must not keep clients from releasing their locks. */
 const SMALL_BYTES_MAX = ALLOWANCE_BYTES_MIN;
@@ -51,9 +53,14 @@ interface Charge {
   isAwaited: boolean;
 }
 
+interface Context extends Pick<GroupBase, "alarms" | "clock" | "consensus" | "group" | "groupRoster" | "roster" | "self" | "state" | "time"> {
+  readonly memberSpace: MemberSpace;
+  readonly space: Space;
+}
+
 /** Fits a leader's batches to the disk space of its group. Call `begin` for each batch, and `onProposed` if it is proposed. */
 export class Deletes {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   readonly #room: DeleteRoom;
   #proposed: (Charge & { readonly slot: Slot })[] = [];
   #batch: Charge = { bytes: 0, isAwaited: false };
@@ -62,7 +69,7 @@ export class Deletes {
   #unfitLease: number | undefined;
   #step: { readonly clearing: Clearing; readonly bytes: number } | undefined;
 
-  constructor(context: GroupContext) {
+  constructor(context: Context) {
     this.#context = context;
     this.#room = new DeleteRoom(context);
   }

@@ -1,19 +1,28 @@
 import type { Operation } from "../../../core/kv/command.ts";
-import type { GroupContext } from "../group-context.ts";
 import { hasEtcdApi } from "../history/retention.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Compaction } from "../history/compaction.ts";
+import type { PeerDisks } from "../members/peer-disks.ts";
+import type { Proposals } from "./proposals.ts";
 
 /** Clients find a new leader within this time, so leases with a longer remaining TTL need no extension. */
 const ENDANGERED_MS = 60_000;
 /** The queue limit for internal renewals, which leaves capacity for client writes. */
 const QUEUED_MAX = 256;
 
+interface Context extends Pick<GroupBase, "group" | "log" | "options" | "roster" | "state" | "time"> {
+  readonly compaction: Compaction;
+  readonly disks: Pick<PeerDisks, "etcdUrlOf">;
+  readonly proposals: Proposals;
+}
+
 /** Leader maintenance for etcd clients. Runs only if a member has an etcd listener. */
 export class EtcdUpkeep {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   /** The leases awaiting renewal, with the earliest expiry last. */
   #endangered: number[] = [];
 
-  constructor(context: GroupContext) {
+  constructor(context: Context) {
     this.#context = context;
   }
 

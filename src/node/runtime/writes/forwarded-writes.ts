@@ -6,9 +6,11 @@ import type { Operation } from "../../../core/kv/command.ts";
 import type { Machine } from "../../../core/kv/machine.ts";
 import type { Progress } from "../../../core/paxos/messages.ts";
 import type { ForwardedWrite } from "../../../core/wire/members/received.ts";
-import type { GroupContext } from "../group-context.ts";
 import { grantsIsolatedLease } from "./own-leases.ts";
 import type { ProposedBatch } from "./proposals.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
+import type { Proposals } from "./proposals.ts";
 
 /** A vote is shared only while at most this much is pending. It also covers the open slots below its own. */
 export const SHARED_BYTES_MAX = 32 * 1024;
@@ -45,7 +47,7 @@ export function mustApplyAtLeaderFirst(operation: Operation, machine: Pick<Machi
  */
 export function forwardedAmong(
   origins: ProposedBatch["origins"],
-  { groupRoster, peers }: Pick<GroupContext, "groupRoster" | "peers">,
+  { groupRoster, peers }: Pick<GroupBase, "groupRoster"> & { readonly peers: Pick<PeerLinks, "linkTo">; },
 ): readonly ForwardedWrite[] {
   const forwarded: ForwardedWrite[] = [];
   for (const { id: member, role } of groupRoster.members) {
@@ -58,15 +60,20 @@ export function forwardedAmong(
   return forwarded;
 }
 
+interface Context extends Pick<GroupBase, "consensus" | "groupRoster" | "options" | "self" | "state" | "transport"> {
+  readonly peers: Pick<PeerLinks, "linkTo">;
+  readonly proposals: Proposals;
+}
+
 /** Decides at the leader whether to share its vote for a batch. */
 export class VoteSharing {
-  readonly #context: GroupContext;
+  readonly #context: Context;
   /** Each follower's slowest recent commit. */
   readonly #commitMs = new Map<NodeId, number>();
   /** The last slot that this leader must apply before a follower may see it. */
   #barrier = 0;
 
-  constructor(context: GroupContext) {
+  constructor(context: Context) {
     this.#context = context;
   }
 

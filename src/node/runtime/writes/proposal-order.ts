@@ -16,7 +16,6 @@ import { AUDIT_NOTES } from "../../../core/kv/audit/entry.ts";
 import { installationAct } from "../../../core/kv/audit/withdrawals.ts";
 import { changedKeysMax, type Operation } from "../../../core/kv/command.ts";
 import type { NodeKeys } from "../base/node-keys.ts";
-import type { GroupContext } from "../group-context.ts";
 import { futureReason } from "../reads/time-reads.ts";
 import type { Stamp } from "../replica/cluster-clock.ts";
 import { ClockWatch } from "./clock-watch.ts";
@@ -27,6 +26,14 @@ import { EtcdUpkeep } from "./etcd-upkeep.ts";
 import { withOwnLeases } from "./own-leases.ts";
 import type { Admitted, Proposals } from "./proposals.ts";
 import { usableVersion } from "./upgrade.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { AuditNotes } from "../replica/audit-notes.ts";
+import type { Compaction } from "../history/compaction.ts";
+import type { PeerDisks } from "../members/peer-disks.ts";
+import type { MemberSpace } from "../space/member-space.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
+import type { Replies } from "../replies/replies.ts";
+import type { Space } from "../space/space.ts";
 
 /** The minimum interval between empty batches. */
 const EMPTY_BATCH_MS = 100;
@@ -49,6 +56,17 @@ const OVERSIZED = failure(
 /** It only queries the compacted revision. */
 const NO_CHANGE: Operation = { kind: "compact", revision: 0 };
 
+interface Context extends Pick<GroupBase, "alarms" | "clock" | "consensus" | "group" | "groupRoster" | "log" | "options" | "random" | "roster" | "self" | "state" | "storage" | "time"> {
+  readonly auditNotes: AuditNotes;
+  readonly compaction: Compaction;
+  readonly disks: Pick<PeerDisks, "clusterVersion" | "commonVersion" | "etcdUrlOf">;
+  readonly memberSpace: MemberSpace;
+  readonly peers: Pick<PeerLinks, "linkTo">;
+  readonly proposals: Proposals;
+  readonly replies: Replies;
+  readonly space: Space;
+}
+
 /**
  * Decides what a leader proposes next. The first of these that is due takes the slot:
  *
@@ -61,7 +79,7 @@ const NO_CHANGE: Operation = { kind: "compact", revision: 0 };
 export class ProposalOrder {
   readonly compactor: Compactor;
   readonly deletes: Deletes;
-  readonly #context: GroupContext;
+  readonly #context: Context;
   readonly #proposals: Proposals;
   readonly #clockWatch: ClockWatch;
   readonly #etcd: EtcdUpkeep;
@@ -73,7 +91,7 @@ export class ProposalOrder {
   /** The latest wall-clock time that a read waits for. */
   #awaitedMs: number | undefined;
 
-  constructor(context: GroupContext) {
+  constructor(context: Context) {
     this.#context = context;
     this.#proposals = context.proposals;
     this.compactor = new Compactor(context);

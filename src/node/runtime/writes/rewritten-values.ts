@@ -2,9 +2,12 @@ import { SLOT_BYTES_MAX, VALUE_BYTES_MAX } from "../../../core/base/limits.ts";
 import { type Operation, rewritesOf } from "../../../core/kv/command.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
 import { COPIES, sizesUpTo } from "../../../core/kv/operations/value-cost.ts";
-import type { GroupContext } from "../group-context.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Proposals } from "./proposals.ts";
 
-type Context = Pick<GroupContext, "state" | "proposals">;
+interface Context extends Pick<GroupBase, "state"> {
+  readonly proposals: Proposals;
+}
 
 /**
  * Estimates what a leader's appends and similar commands will store. Each writes its whole value to the history again, and a

@@ -15,11 +15,18 @@ import { IN_FLIGHT_SLOTS_MAX } from "../../../core/base/limits.ts";
 import { badRequest } from "../../../core/kv/arguments/invalid-reasons.ts";
 import { type Batch, type Command, type Operation, versionNeeded } from "../../../core/kv/command.ts";
 import { decodeBatch } from "../../../core/wire/commands/command-codec.ts";
-import type { GroupContext } from "../group-context.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { PeerDisks } from "../members/peer-disks.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
+
+interface Context extends Pick<GroupBase, "consensus" | "group" | "roster" | "self" | "state" | "storage"> {
+  readonly disks: Pick<PeerDisks, "clusterVersion" | "commonVersion">;
+  readonly peers: Pick<PeerLinks, "linkTo">;
+}
 
 /** The cluster version that this batch activates, if any. */
 export function raisedVersion(
-  context: GroupContext,
+  context: Context,
   commands: readonly Command[],
 ): Pick<Batch, "clusterVersion"> {
   const current = context.state.machine.clusterVersion;
@@ -32,7 +39,7 @@ export function raisedVersion(
 }
 
 /** The version of the next batch. Other groups wait for the root group, because only its version keeps older nodes out. */
-export function usableVersion(context: GroupContext): ClusterVersion {
+export function usableVersion(context: Context): ClusterVersion {
   const { group, state, disks } = context;
   const { clusterVersion, hasBegun } = state.machine;
   // A cluster that has not started yet is new, even if restored, and has no release to downgrade to.
@@ -42,7 +49,7 @@ export function usableVersion(context: GroupContext): ClusterVersion {
 }
 
 /** A disconnected member may have been downgraded since its last hello, and could then never rejoin. */
-export function unfinishableReason(context: GroupContext): Failure | undefined {
+export function unfinishableReason(context: Context): Failure | undefined {
   const { group, self, roster, peers } = context;
   if (group !== ROOT_GROUP)
     return badRequest("only the root group finishes an upgrade; the other groups follow it");
@@ -54,7 +61,7 @@ export function unfinishableReason(context: GroupContext): Failure | undefined {
 }
 
 /** A later leader may still choose a finish that was proposed without a quorum, and a downgraded node would stop at it. */
-export function hasUnappliedFinish({ state, consensus, storage }: GroupContext): boolean {
+export function hasUnappliedFinish({ state, consensus, storage }: Context): boolean {
   if (state.machine.clusterVersion === CLUSTER_LATEST) return false;
   const unfinished = Math.max(state.machine.clusterVersion, CLUSTER_FLOOR);
   const { end } = consensus.view;

@@ -21,7 +21,6 @@ import { encodeBindings } from "../../../core/kv/exactly-once/bindings.ts";
 import { addsRow } from "../../../core/kv/operations/change-access.ts";
 import { reservesStop } from "../../../core/kv/stop-reservation.ts";
 import { encodeBatch } from "../../../core/wire/commands/command-codec.ts";
-import type { GroupContext } from "../group-context.ts";
 import type { Stamp } from "../replica/cluster-clock.ts";
 import type { Origin } from "../replies/replies.ts";
 import { WriteRoom } from "../space/write-room.ts";
@@ -31,12 +30,31 @@ import { ProposalOrder } from "./proposal-order.ts";
 import { type Admitted, type Proposals, type ProposedBatch, totalExtraBytes } from "./proposals.ts";
 import { RewrittenValues } from "./rewritten-values.ts";
 import { notUpgraded, raisedVersion, unfinishableReason, usableVersion } from "./upgrade.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { AuditNotes } from "../replica/audit-notes.ts";
+import type { Compaction } from "../history/compaction.ts";
+import type { PeerDisks } from "../members/peer-disks.ts";
+import type { MemberSpace } from "../space/member-space.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
+import type { Replies } from "../replies/replies.ts";
+import type { Space } from "../space/space.ts";
 
 export const NOT_READY = failure(
   "no_leader",
   "not_applied",
   "the new leader is still applying its log; try again",
 );
+
+interface Context extends Pick<GroupBase, "alarms" | "clock" | "consensus" | "crypto" | "group" | "groupRoster" | "keys" | "log" | "options" | "random" | "roster" | "self" | "state" | "storage" | "time" | "transport"> {
+  readonly auditNotes: AuditNotes;
+  readonly compaction: Compaction;
+  readonly disks: Pick<PeerDisks, "clusterVersion" | "commonVersion" | "etcdUrlOf">;
+  readonly memberSpace: MemberSpace;
+  readonly peers: Pick<PeerLinks, "linkTo">;
+  readonly proposals: Proposals;
+  readonly replies: Replies;
+  readonly space: Space;
+}
 
 /**
  * The commands that this node has admitted as the leader of a group, until they are proposed. Everything that arrives during
@@ -46,7 +64,7 @@ export class Writes {
   readonly order: ProposalOrder;
   readonly voteSharing: VoteSharing;
   readonly room: WriteRoom;
-  readonly #context: GroupContext;
+  readonly #context: Context;
   readonly #proposals: Proposals;
   readonly #rewritten: RewrittenValues;
   #hasWork = false;
@@ -57,7 +75,7 @@ export class Writes {
   /** The stamp that the batches of this iteration share. Undefined if this node may not propose. */
   #stamp: Stamp | undefined;
 
-  constructor(context: GroupContext) {
+  constructor(context: Context) {
     this.#context = context;
     this.#proposals = context.proposals;
     this.#rewritten = new RewrittenValues(context);
