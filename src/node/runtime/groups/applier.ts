@@ -3,16 +3,15 @@ import { failure } from "../../../core/base/errors.ts";
 import { ROOT_GROUP, type Slot } from "../../../core/base/ids.ts";
 import type { CommandOutcome } from "../../../core/kv/outcome.ts";
 import type { ChosenEntry } from "../../../core/paxos/effects.ts";
+import type { Compaction } from "../history/compaction.ts";
+import type { AuditNotes } from "../replica/audit-notes.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Replies } from "../replies/replies.ts";
 import type { Snapshots } from "../snapshots/snapshots.ts";
 import { AwaitedSlots } from "../writes/awaited-slots.ts";
-import type { SettledBatch } from "../writes/proposals.ts";
+import type { Proposals, SettledBatch } from "../writes/proposals.ts";
 import type { Writes } from "../writes/writes.ts";
 import type { Queries } from "./queries.ts";
-import type { GroupBase } from "../replica/context.ts";
-import type { AuditNotes } from "../replica/audit-notes.ts";
-import type { Compaction } from "../history/compaction.ts";
-import type { Proposals } from "../writes/proposals.ts";
-import type { Replies } from "../replies/replies.ts";
 
 /**
  * The time budget for one `run` call; a single slot that exceeds it is paused. A node cannot send or answer heartbeats while

@@ -1,8 +1,8 @@
 import type { NodeId } from "../../../core/base/ids.ts";
 import type { DefragmentPhase } from "../../../core/wire/disk-metrics.ts";
 import { encodeDefragment } from "../../../core/wire/members/defragment-codec.ts";
-import type { NodeBase } from "../replica/context.ts";
 import type { PeerLinks } from "../members/peer-links.ts";
+import type { NodeBase } from "../replica/context.ts";
 
 const REPEAT_MS = 100;
 /** The timeout for replies to a claim. Members that are down do not reply. */

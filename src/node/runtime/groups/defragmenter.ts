@@ -3,12 +3,12 @@ import type { DefragmentPhase, DefragmentProgress } from "../../../core/wire/dis
 import type { DefragmentHooks, DefragmentOutcome } from "../../storage/storage.ts";
 import { OWN_LINK } from "../access/link-rights.ts";
 import { WASTE, type WasteBounds } from "../base/node-options.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
+import type { Vouching } from "../members/vouching.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { Space } from "../space/space.ts";
 import { DefragmentTurns } from "./defragment-turns.ts";
 import type { Group } from "./group.ts";
-import type { NodeBase } from "../replica/context.ts";
-import type { PeerLinks } from "../members/peer-links.ts";
-import type { Space } from "../space/space.ts";
-import type { Vouching } from "../members/vouching.ts";
 
 /** Unused space must be seen in this many consecutive checks. Each check inspects every group's file. */
 const LOOKS = 6;
@@ -47,7 +47,11 @@ interface Usage {
   readonly unusedBytes: number;
 }
 
-interface Context extends Pick<NodeBase, "clock" | "log" | "marks" | "options" | "roster" | "self" | "storage" | "transport"> {
+interface Context
+  extends Pick<
+    NodeBase,
+    "clock" | "log" | "marks" | "options" | "roster" | "self" | "storage" | "transport"
+  > {
   readonly peers: Pick<PeerLinks, "linkTo">;
   readonly space: Space;
   readonly vouching: Pick<Vouching, "mayVote">;

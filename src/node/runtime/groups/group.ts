@@ -6,13 +6,12 @@ import type { Effects, Input, Write } from "../../../core/paxos/effects.ts";
 import { isWorse } from "../../../core/paxos/fitness.ts";
 import { RESPONSIVE_MS } from "../../../core/paxos/leader/failure-detector.ts";
 import type { Received } from "../../../core/wire/members/received.ts";
-import { type GroupContext, type GroupHost, groupContext } from "./group-context.ts";
 import { Reclaimer } from "../history/reclaimer.ts";
 import { LeaderPlacement } from "../leading/leader-placement.ts";
 import { LagAlarm } from "../metrics/lag-alarm.ts";
-import type { GroupCore } from "../replica/context.ts";
 import type { GroupClock } from "../replica/cluster-clock.ts";
 import type { Consensus } from "../replica/consensus.ts";
+import type { GroupCore } from "../replica/context.ts";
 import { Notices } from "../replica/notices.ts";
 import { Agreement } from "../replication/agreement.ts";
 import { PeerSender } from "../replication/peer-sender.ts";
@@ -26,6 +25,7 @@ import type { State } from "../state/state.ts";
 import type { AwaitedSlots } from "../writes/awaited-slots.ts";
 import { Writes } from "../writes/writes.ts";
 import { Applier } from "./applier.ts";
+import { type GroupContext, type GroupHost, groupContext } from "./group-context.ts";
 import { Queries } from "./queries.ts";
 
 const LEFT_BEHIND = failure(

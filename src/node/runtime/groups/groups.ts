@@ -17,12 +17,12 @@ import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
 import type { GroupStatus } from "../../../core/wire/status-messages.ts";
 import { OWN_LINK } from "../access/link-rights.ts";
 import { QUIESCENT_HEARTBEAT_MS } from "../members/root-quiescence.ts";
-import type { GroupHost } from "./group-context.ts";
 import type { ClusterClock } from "../replica/cluster-clock.ts";
 import { examineDisks, examineFiles } from "../space/disk-condition.ts";
 import { OwnRequests } from "../writes/encoded-command.ts";
 import { Defragmenter } from "./defragmenter.ts";
 import type { Group } from "./group.ts";
+import type { GroupHost } from "./group-context.ts";
 import { HostedGroup } from "./hosted-group.ts";
 
 /** All groups other than the root group tick together, once for each heartbeat, so that their heartbeats share packets. */

@@ -4,11 +4,11 @@ import type { Clock } from "../../../core/base/seams.ts";
 import { isUnfit } from "../../../core/paxos/fitness.ts";
 import type { Message } from "../../../core/paxos/messages.ts";
 import type { QuiescenceMessage } from "../../../core/wire/members/quiescence-codec.ts";
-import type { GroupHost } from "./group-context.ts";
 import { Consensus } from "../replica/consensus.ts";
 import { State } from "../state/state.ts";
 import { BorrowedClock, type RootTime } from "./borrowed-clock.ts";
 import { Group } from "./group.ts";
+import type { GroupHost } from "./group-context.ts";
 import { LeaderBalance } from "./leader-balance.ts";
 
 /** A leader lets its group quiesce after this long without a request. */

@@ -3,18 +3,20 @@ import type { Slot } from "../../../core/base/ids.ts";
 import { movedAway, type OwnedShards } from "../../../core/kv/shards/owned-shards.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
 import type { Request, WatchRequest } from "../../../core/wire/request-messages.ts";
+import type { LinkRights } from "../access/link-rights.ts";
 import { PastReads } from "../reads/past-reads.ts";
 import { invalidReadReason } from "../reads/read-answer.ts";
 import { Reads } from "../reads/reads.ts";
 import { readRefusal, watchEnd } from "../reads/shard-reads.ts";
 import type { ReadRequest } from "../reads/waiting-reads.ts";
-import type { Origin } from "../replies/replies.ts";
-import { Watches } from "../watches/watches.ts";
+import type { AuditNotes } from "../replica/audit-notes.ts";
 import type { GroupBase } from "../replica/context.ts";
-import type { Replies } from "../replies/replies.ts";
-import type { LinkRights } from "../access/link-rights.ts";
+import type { Origin, Replies } from "../replies/replies.ts";
+import { Watches } from "../watches/watches.ts";
 
-interface Context extends Pick<GroupBase, "bounds" | "clock" | "consensus" | "gatewayStream" | "state" | "time"> {
+interface Context
+  extends Pick<GroupBase, "bounds" | "clock" | "consensus" | "gatewayStream" | "group" | "state" | "time"> {
+  readonly auditNotes: AuditNotes;
   readonly replies: Replies;
   readonly rights: LinkRights;
 }

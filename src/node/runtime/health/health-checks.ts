@@ -22,10 +22,10 @@ import type {
 import { encodeHealth } from "../../../core/wire/members/health-codec.ts";
 import type { Group } from "../groups/group.ts";
 import type { Groups } from "../groups/groups.ts";
-import type { NodeBase } from "../replica/context.ts";
 import type { Bootstrapper } from "../members/bootstrapper.ts";
 import type { PeerDisks } from "../members/peer-disks.ts";
 import type { PeerLinks } from "../members/peer-links.ts";
+import type { NodeBase } from "../replica/context.ts";
 
 /** The shortest interval between two test packets on a link, and between two requests for a member's report. */
 const SEND_MS = 100;
@@ -57,7 +57,20 @@ interface Check {
   readonly done: (own: HealthReport, others: readonly HealthReport[]) => void;
 }
 
-interface Context extends Pick<NodeBase, "alarms" | "clock" | "commits" | "listeners" | "name" | "random" | "roster" | "self" | "timers" | "transport"> {
+interface Context
+  extends Pick<
+    NodeBase,
+    | "alarms"
+    | "clock"
+    | "commits"
+    | "listeners"
+    | "name"
+    | "random"
+    | "roster"
+    | "self"
+    | "timers"
+    | "transport"
+  > {
   readonly bootstrapper: Pick<Bootstrapper, "reason">;
   readonly disks: Pick<PeerDisks, "etcdUrlOf" | "hasServedNetwork" | "save">;
   readonly peers: Pick<PeerLinks, "linkTo">;

@@ -10,22 +10,45 @@ import type {
   NodeStatus,
   PeerStatus,
 } from "../../../core/wire/status-messages.ts";
+import type { LinkSources } from "../access/link-sources.ts";
 import type { Group } from "../groups/group.ts";
 import type { Groups } from "../groups/groups.ts";
 import { HiddenHistory } from "../history/history-size.ts";
+import type { Survey } from "../leading/survey.ts";
+import type { Bootstrapper } from "../members/bootstrapper.ts";
 import type { ClusterAlarms } from "../members/cluster-alarms.ts";
+import type { PeerDisks } from "../members/peer-disks.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { Space } from "../space/space.ts";
 import { hasUnappliedFinish } from "../writes/upgrade.ts";
 import { diskMetrics } from "./disk-metrics.ts";
 import { HealthChecks } from "./health-checks.ts";
-import type { NodeBase } from "../replica/context.ts";
-import type { Bootstrapper } from "../members/bootstrapper.ts";
-import type { PeerDisks } from "../members/peer-disks.ts";
-import type { PeerLinks } from "../members/peer-links.ts";
-import type { LinkSources } from "../access/link-sources.ts";
-import type { Space } from "../space/space.ts";
-import type { Survey } from "../leading/survey.ts";
 
-interface Context extends Pick<NodeBase, "alarms" | "certificates" | "clock" | "commits" | "counters" | "directorySize" | "homeState" | "identity" | "listeners" | "load" | "measures" | "name" | "network" | "options" | "random" | "roster" | "self" | "storage" | "timers" | "transport"> {
+interface Context
+  extends Pick<
+    NodeBase,
+    | "alarms"
+    | "certificates"
+    | "clock"
+    | "commits"
+    | "counters"
+    | "directorySize"
+    | "homeState"
+    | "identity"
+    | "listeners"
+    | "load"
+    | "measures"
+    | "name"
+    | "network"
+    | "options"
+    | "random"
+    | "roster"
+    | "self"
+    | "storage"
+    | "timers"
+    | "transport"
+  > {
   readonly bootstrapper: Pick<Bootstrapper, "reason">;
   readonly disks: Pick<PeerDisks, "bootstrap" | "etcdUrlOf" | "hasServedNetwork" | "save">;
   readonly peers: Pick<PeerLinks, "linkTo">;

@@ -3,11 +3,11 @@
 // functions therefore sample rows and measure the fraction of bytes superseded by later changes.
 
 import type { HistoryReport } from "../../../core/wire/history-report.ts";
-import type { State } from "../state/state.ts";
-import { discardable, needsOf, oldestHold } from "./retention.ts";
-import type { GroupBase } from "../replica/context.ts";
-import type { Compaction } from "./compaction.ts";
 import type { PeerDisks } from "../members/peer-disks.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { State } from "../state/state.ts";
+import type { Compaction } from "./compaction.ts";
+import { discardable, needsOf, oldestHold } from "./retention.ts";
 
 const SAMPLED_ROWS = 48;
 const SAMPLED_CHANGES_PER_ROW = 16;
@@ -16,7 +16,8 @@ const CHANGE_BYTES = 40;
 /** How often the cached estimate is recomputed, even if its revisions have not changed. */
 const ESTIMATE_MS = 60_000;
 
-interface Context extends Pick<GroupBase, "clock" | "group" | "log" | "options" | "roster" | "state" | "time"> {
+interface Context
+  extends Pick<GroupBase, "clock" | "group" | "homeState" | "log" | "options" | "roster" | "state" | "time"> {
   readonly compaction: Compaction;
   readonly disks: Pick<PeerDisks, "etcdUrlOf">;
 }

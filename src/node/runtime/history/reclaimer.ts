@@ -1,14 +1,18 @@
-import { discardable, needsOf, warnOfOverride } from "./retention.ts";
-import type { GroupBase } from "../replica/context.ts";
-import type { Compaction } from "./compaction.ts";
 import type { PeerDisks } from "../members/peer-disks.ts";
+import type { GroupBase } from "../replica/context.ts";
 import type { Space } from "../space/space.ts";
+import type { Compaction } from "./compaction.ts";
+import { discardable, needsOf, warnOfOverride } from "./retention.ts";
 
 /** Lets the node measure what one compaction has freed before it proposes the next. */
 const PAUSE_MS = 1_000;
 const PAUSE_AT_LIMIT_MS = 100;
 
-interface Context extends Pick<GroupBase, "alarms" | "clock" | "group" | "log" | "options" | "roster" | "state" | "time"> {
+interface Context
+  extends Pick<
+    GroupBase,
+    "alarms" | "clock" | "group" | "homeState" | "log" | "options" | "roster" | "state" | "time"
+  > {
   readonly compaction: Compaction;
   readonly disks: Pick<PeerDisks, "etcdUrlOf">;
   readonly space: Space;

@@ -5,9 +5,9 @@
 import { unreachable } from "../../../core/base/assert.ts";
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { Hold } from "../../../core/kv/backup-holds.ts";
+import type { PeerDisks } from "../members/peer-disks.ts";
 import type { GroupBase } from "../replica/context.ts";
 import type { Compaction } from "./compaction.ts";
-import type { PeerDisks } from "../members/peer-disks.ts";
 
 /** For each consumer, the last revision that it no longer needs. Infinity means that it needs none. */
 export interface Needs {
@@ -56,7 +56,8 @@ function demandOf(reason: Reason, needs: Needs): { wanted: number; enforced?: nu
   }
 }
 
-interface Context extends Pick<GroupBase, "group" | "log" | "options" | "roster" | "state" | "time"> {
+interface Context
+  extends Pick<GroupBase, "group" | "homeState" | "log" | "options" | "roster" | "state" | "time"> {
   readonly compaction: Compaction;
   readonly disks: Pick<PeerDisks, "etcdUrlOf">;
 }

@@ -18,13 +18,13 @@ import {
 import { handOverMsMax } from "../../../core/paxos/leader/hand-over.ts";
 import { type WriteCost, writeCostUnder } from "../../../core/paxos/leader/write-cost.ts";
 import { encodeLeadMove, type LeadMove } from "../../../core/wire/members/leading-codec.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
+import type { GroupBase } from "../replica/context.ts";
 import type { Notices } from "../replica/notices.ts";
 import { LASTING_MS_MIN, Recommendation } from "./recommendation.ts";
+import type { Survey } from "./survey.ts";
 import { TransferBackoff } from "./transfer-backoff.ts";
 import { type Harm, TransferCheck } from "./transfer-check.ts";
-import type { GroupBase } from "../replica/context.ts";
-import type { PeerLinks } from "../members/peer-links.ts";
-import type { Survey } from "./survey.ts";
 
 /** A slow disk counts only while there are writes, because nothing else refreshes the measurement. */
 const WRITE_AGE_MS_MAX = 5_000;
@@ -39,7 +39,11 @@ const ANYONE = NOBODY;
 /** The baseline of a leader that the operator chose, until its write latency is known. No latency counts as worse. */
 const UNMEASURED = { costMs: Number.POSITIVE_INFINITY, wasLossy: true };
 
-interface Context extends Pick<GroupBase, "clock" | "consensus" | "group" | "groupRoster" | "homeState" | "roster" | "self" | "transport"> {
+interface Context
+  extends Pick<
+    GroupBase,
+    "clock" | "consensus" | "group" | "groupRoster" | "homeState" | "roster" | "self" | "transport"
+  > {
   readonly peers: Pick<PeerLinks, "linkTo">;
   readonly survey: Survey;
 }

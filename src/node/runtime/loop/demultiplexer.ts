@@ -15,12 +15,12 @@ import { payloadKind } from "../../../core/wire/payload.ts";
 import type { Group } from "../groups/group.ts";
 import type { Groups } from "../groups/groups.ts";
 import type { HealthChecks } from "../health/health-checks.ts";
-import type { Members } from "../members/members.ts";
-import type { Arrival, Router } from "../requests/router.ts";
-import type { NodeBase } from "../replica/context.ts";
-import type { RootQuiescence } from "../members/root-quiescence.ts";
-import type { Space } from "../space/space.ts";
 import type { Survey } from "../leading/survey.ts";
+import type { Members } from "../members/members.ts";
+import type { RootQuiescence } from "../members/root-quiescence.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { Arrival, Router } from "../requests/router.ts";
+import type { Space } from "../space/space.ts";
 
 /**
  * A `quick` payload is handled immediately, because it gains nothing from batching. A `heartbeat` is quick too, and is

@@ -1,9 +1,9 @@
 import type { Commit } from "../base/commit-queue.ts";
 import { logWrites } from "../base/commit-queue.ts";
 import type { Groups } from "../groups/groups.ts";
+import type { Survey } from "../leading/survey.ts";
 import type { PeerDisks } from "../members/peer-disks.ts";
 import type { NodeBase } from "../replica/context.ts";
-import type { Survey } from "../leading/survey.ts";
 
 /** Used only for a counter. */
 const SLOW_WRITE_MS = 75;

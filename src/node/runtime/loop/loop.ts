@@ -7,23 +7,23 @@ import { principalOfHello } from "../../../core/transport/handshake/sealed-hands
 import type { LinkId } from "../../../core/transport/service.ts";
 import { isCall } from "../../../core/wire/port-codec.ts";
 import type { LinkLifetimes } from "../access/link-lifetimes.ts";
+import type { LinkRights } from "../access/link-rights.ts";
 import type { Groups } from "../groups/groups.ts";
 import type { HealthChecks } from "../health/health-checks.ts";
 import type { PrincipalsCopy } from "../keys/known-principals.ts";
+import type { NodeKeyring } from "../keys/node-keyring.ts";
+import type { Survey } from "../leading/survey.ts";
 import type { Members } from "../members/members.ts";
+import type { RootQuiescence } from "../members/root-quiescence.ts";
 import { QUIESCENT_HEARTBEAT_MS } from "../members/root-quiescence.ts";
 import { Mover } from "../moves/mover.ts";
+import type { AuditNotes } from "../replica/audit-notes.ts";
+import type { NodeBase } from "../replica/context.ts";
 import type { Router } from "../requests/router.ts";
+import type { Space } from "../space/space.ts";
 import { DatagramQueue, type Deferrable } from "./datagram-queue.ts";
 import { Demultiplexer } from "./demultiplexer.ts";
 import { LogWriter } from "./log-writer.ts";
-import type { NodeBase } from "../replica/context.ts";
-import type { AuditNotes } from "../replica/audit-notes.ts";
-import type { NodeKeyring } from "../keys/node-keyring.ts";
-import type { RootQuiescence } from "../members/root-quiescence.ts";
-import type { LinkRights } from "../access/link-rights.ts";
-import type { Space } from "../space/space.ts";
-import type { Survey } from "../leading/survey.ts";
 
 /** Node's timers can fire early by up to this much. */
 const EARLY_MS = 1;
@@ -52,7 +52,24 @@ interface LoopParts {
   readonly lifetimes: LinkLifetimes | undefined;
 }
 
-interface Context extends Pick<NodeBase, "alarms" | "clock" | "commits" | "counters" | "gatewayStream" | "log" | "measures" | "network" | "onNews" | "random" | "roster" | "storage" | "transport"> {
+interface Context
+  extends Pick<
+    NodeBase,
+    | "alarms"
+    | "clock"
+    | "commits"
+    | "counters"
+    | "gatewayStream"
+    | "log"
+    | "measures"
+    | "network"
+    | "onNews"
+    | "random"
+    | "roster"
+    | "storage"
+    | "timers"
+    | "transport"
+  > {
   readonly auditNotes: AuditNotes;
   readonly keyring: NodeKeyring | undefined;
   readonly quiescence: RootQuiescence;

@@ -3,8 +3,8 @@ import { nodeId } from "../../../core/base/ids.ts";
 import { createdMsOf, hasOrigin } from "../../../core/base/incarnation.ts";
 import { memberOf } from "../../../core/paxos/membership/membership-step.ts";
 import type { PeerHello } from "../../../core/wire/members/hello-messages.ts";
-import type { NodeBase } from "../replica/context.ts";
 import type { NodeKeyring } from "../keys/node-keyring.ts";
+import type { NodeBase } from "../replica/context.ts";
 
 const FIRST = nodeId(1);
 /** The epoch of a cluster whose membership has not changed since its first entry. */

@@ -4,9 +4,9 @@ import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import type { Value } from "../../../core/paxos/value.ts";
 import { MEMBERSHIP_CODEC } from "../../../core/wire/members/membership-codec.ts";
 import type { Consensus } from "../replica/consensus.ts";
+import type { NodeBase } from "../replica/context.ts";
 import type { PeerDisks } from "./peer-disks.ts";
 import type { PeerLinks } from "./peer-links.ts";
-import type { NodeBase } from "../replica/context.ts";
 
 /** Missing members are logged only after this delay. Members that start together connect much sooner. */
 const TELL_AFTER_MS = 3_000;

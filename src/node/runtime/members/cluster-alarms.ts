@@ -2,9 +2,9 @@ import type { NodeId } from "../../../core/base/ids.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
 import { ALARMS_MAX, type Alarm } from "../../../core/wire/alarm.ts";
 import { type AlarmsMessage, encodeAlarms } from "../../../core/wire/members/alarm-codec.ts";
+import type { NodeBase } from "../replica/context.ts";
 import type { PeerLinks } from "./peer-links.ts";
 import { SilentMembers } from "./silent-members.ts";
-import type { NodeBase } from "../replica/context.ts";
 
 /** Alarm changes within this period are batched, since many groups may raise alarms in quick succession. */
 const TELL_MS = 250;

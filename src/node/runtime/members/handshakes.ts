@@ -8,27 +8,26 @@ import { SEALED_BODY_BYTES_MAX } from "../../../core/transport/handshake/sealed-
 import type { DownReason, HelloVerdict, LinkId } from "../../../core/transport/service.ts";
 import { decodeHello, decodeHelloReply, encodeHelloReply } from "../../../core/wire/members/hello-codec.ts";
 import type { HelloReply, PeerHello } from "../../../core/wire/members/hello-messages.ts";
+import type { NodeKeyring } from "../keys/node-keyring.ts";
+import type { GroupCore, NodeBase } from "../replica/context.ts";
+import type { Bootstrapper } from "./bootstrapper.ts";
+import type { PeerDisks } from "./peer-disks.ts";
 import { isFinalRefusal, type PeerRefusal } from "./peer-disks.ts";
 import type { PeerLinks } from "./peer-links.ts";
 import type { PeerTrust } from "./peer-trust.ts";
-import type { GroupCore, NodeBase } from "../replica/context.ts";
-import type { Bootstrapper } from "./bootstrapper.ts";
-import type { NodeKeyring } from "../keys/node-keyring.ts";
-import type { PeerDisks } from "./peer-disks.ts";
 
 const PENDING_CHARACTERS_MAX = 256;
 
-interface Context extends Pick<NodeBase, "alarms" | "clock" | "counters" | "identity" | "log" | "name" | "retire" | "roster" | "transport"> {
+interface Context
+  extends Pick<
+    NodeBase,
+    "alarms" | "clock" | "counters" | "identity" | "log" | "name" | "retire" | "roster" | "transport"
+  > {
   readonly bootstrapper: Pick<Bootstrapper, "reason">;
   readonly disks: Pick<PeerDisks, "bootstrap">;
   readonly keyring: NodeKeyring | undefined;
-  readonly trust: Pick<PeerTrust, "newcomers" | "approve"> | undefined;
-}
-
-type Context = Pick<NodeBase, "alarms" | "clock" | "counters" | "identity" | "log" | "name" | "retire" | "roster" | "transport"> & { readonly bootstrapper: Pick<Bootstrapper, "reason">; readonly keyring: NodeKeyring | undefined; } & {
   readonly trust: PeerTrust | undefined;
-  readonly disks: Pick<Context["disks"], "bootstrap">;
-};
+}
 
 /** Authorizes incoming links, and sends cluster information to clients. */
 export class Handshakes {

@@ -1,7 +1,7 @@
 import { HostNames } from "../../../core/transport/host-names.ts";
-import type { GroupCore, NodeBase } from "../replica/context.ts";
-import { PinnedKeys } from "../keys/pinned-keys.ts";
 import type { NodeKeyring } from "../keys/node-keyring.ts";
+import { PinnedKeys } from "../keys/pinned-keys.ts";
+import type { GroupCore, NodeBase } from "../replica/context.ts";
 import { Bootstrapper } from "./bootstrapper.ts";
 import { ClusterAlarms } from "./cluster-alarms.ts";
 import { Handshakes } from "./handshakes.ts";
@@ -23,10 +23,7 @@ export class Members {
   readonly handshakes: Handshakes;
   readonly alarms: ClusterAlarms;
 
-  constructor(
-    context: NodeBase & { readonly keyring: NodeKeyring | undefined },
-    home: GroupCore,
-  ) {
+  constructor(context: NodeBase & { readonly keyring: NodeKeyring | undefined }, home: GroupCore) {
     const { clock, keys, lookup } = context;
     const pins = keys && new PinnedKeys(clock, keys.memberKeys);
     this.disks = new PeerDisks(context, () => home.state.machine.clusterVersion, pins);

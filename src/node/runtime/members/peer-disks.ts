@@ -22,10 +22,10 @@ import type {
 } from "../../../core/wire/members/hello-messages.ts";
 import type { Received } from "../../../core/wire/members/received.ts";
 import type { PeerRecord } from "../../storage/storage.ts";
-import type { PinnedKeys } from "../keys/pinned-keys.ts";
-import { Bootstrap } from "./bootstrap.ts";
-import type { NodeBase } from "../replica/context.ts";
 import type { NodeKeyring } from "../keys/node-keyring.ts";
+import type { PinnedKeys } from "../keys/pinned-keys.ts";
+import type { NodeBase } from "../replica/context.ts";
+import { Bootstrap } from "./bootstrap.ts";
 
 const REJOIN_ADVICE = "rejoin with an empty directory (kvadm member join)";
 const REMOVED_ADVICE = `this node was removed from the cluster, and its id cannot be reused: ${REJOIN_ADVICE}`;
@@ -55,13 +55,11 @@ interface PeerDisk {
   met: { readonly isCopy: boolean; readonly version: ClusterVersion } | undefined;
 }
 
-interface Context extends Pick<NodeBase, "commits" | "homeState" | "identity" | "marks" | "options" | "random" | "roster" | "storage"> {
+interface Context
+  extends Pick<NodeBase, "commits" | "homeState" | "identity" | "marks" | "random" | "roster" | "storage"> {
+  readonly options: Pick<NodeBase["options"], "doorUrl">;
   readonly keyring: NodeKeyring | undefined;
 }
-
-type Context = Pick<NodeBase, "commits" | "homeState" | "identity" | "marks" | "random" | "roster" | "storage"> & { readonly keyring: NodeKeyring | undefined; } & {
-  readonly options: Pick<Context["options"], "doorUrl">;
-};
 
 /** Why a member is rejected. */
 export type PeerRefusal =

@@ -10,9 +10,9 @@ import type { PeerLocation } from "../../../core/wire/members/announcement-codec
 import { encodeHello } from "../../../core/wire/members/hello-codec.ts";
 import type { PeerHello } from "../../../core/wire/members/hello-messages.ts";
 import type { PinnedKeys } from "../keys/pinned-keys.ts";
+import type { NodeBase } from "../replica/context.ts";
 import type { PeerDisks, PeerRefusal } from "./peer-disks.ts";
 import { PeerRoute } from "./peer-route.ts";
-import type { NodeBase } from "../replica/context.ts";
 
 /** The retry interval for connecting to an unresponsive member. */
 const RECONNECT_MS = 200;

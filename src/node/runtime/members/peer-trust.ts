@@ -22,8 +22,8 @@ import {
 import type { PeerHello } from "../../../core/wire/members/hello-messages.ts";
 import type { PinnedKeys } from "../keys/pinned-keys.ts";
 import type { Consensus } from "../replica/consensus.ts";
-import type { PeerLinks } from "./peer-links.ts";
 import type { NodeBase } from "../replica/context.ts";
+import type { PeerLinks } from "./peer-links.ts";
 
 /** A node is isolated after this long out of contact. A restart or an election takes less. */
 export const ISOLATION_MS = 5_000;

@@ -1,8 +1,8 @@
 import { type NodeId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { DownReason, LinkId } from "../../../core/transport/service.ts";
 import { ALARM_KINDS, type Alarm } from "../../../core/wire/alarm.ts";
-import type { PeerLinks } from "./peer-links.ts";
 import type { NodeBase } from "../replica/context.ts";
+import type { PeerLinks } from "./peer-links.ts";
 
 /** Counted from the timeout of the link. It outlasts the brief freeze for a volume snapshot. */
 const SILENT_MS = 10_000;

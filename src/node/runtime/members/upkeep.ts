@@ -3,8 +3,8 @@ import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import { withVote } from "../../../core/paxos/membership/membership-step.ts";
 import { isSameAddress } from "../base/roster.ts";
 import type { Consensus } from "../replica/consensus.ts";
-import { nextMembership } from "./next-membership.ts";
 import type { NodeBase } from "../replica/context.ts";
+import { nextMembership } from "./next-membership.ts";
 import type { PeerLinks } from "./peer-links.ts";
 
 /** How long a member must keep up before it counts as caught up. */

@@ -1,5 +1,5 @@
-import type { PeerDisks } from "./peer-disks.ts";
 import type { NodeBase } from "../replica/context.ts";
+import type { PeerDisks } from "./peer-disks.ts";
 
 /** A running, reachable voter connects well within this time. */
 const MEETING_MS = 2_000;

@@ -19,10 +19,10 @@ import type { ReplyBody } from "../../../core/wire/reply-messages.ts";
 import type { Request } from "../../../core/wire/request-messages.ts";
 import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
 import type { Groups } from "../groups/groups.ts";
+import type { NodeBase } from "../replica/context.ts";
 import type { Router } from "../requests/router.ts";
 import { OwnRequests } from "../writes/encoded-command.ts";
 import { type Measure, MoveRoom, measureRequest } from "./move-room.ts";
-import type { NodeBase } from "../replica/context.ts";
 
 /** The initial request timeout. It is short because clients may wait for the move, and doubles for slow paths. */
 const ATTEMPT_MS = 600;

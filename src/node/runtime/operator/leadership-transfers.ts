@@ -2,9 +2,8 @@ import { failure } from "../../../core/base/errors.ts";
 import { type Ballot, NOBODY, ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { Request } from "../../../core/wire/request-messages.ts";
 import type { Group } from "../groups/group.ts";
-import type { Origin } from "../replies/replies.ts";
 import type { GroupBase } from "../replica/context.ts";
-import type { Replies } from "../replies/replies.ts";
+import type { Origin, Replies } from "../replies/replies.ts";
 
 /** An operator request that is waiting for a new leader. */
 interface WaitingOperator {
@@ -26,10 +25,7 @@ export class LeadershipTransfers {
   readonly #group: Pick<Group, "id" | "voters" | "consensus" | "step" | "placement">;
   #waiting: WaitingOperator[] = [];
 
-  constructor(
-    context: Context,
-    group: Pick<Group, "id" | "voters" | "consensus" | "step" | "placement">,
-  ) {
+  constructor(context: Context, group: Pick<Group, "id" | "voters" | "consensus" | "step" | "placement">) {
     this.#context = context;
     this.#group = group;
   }

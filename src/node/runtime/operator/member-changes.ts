@@ -9,18 +9,17 @@ import type { ChangeRefusal } from "../../../core/paxos/membership/change-refusa
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
 import type { ChangeMembersRequest, MemberStep } from "../../../core/wire/member-messages.ts";
 import type { ReplyBody } from "../../../core/wire/reply-messages.ts";
-import type { Group } from "../groups/group.ts";
-import type { HealthChecks } from "../health/health-checks.ts";
-import { isAsWanted, nextMembership } from "../members/next-membership.ts";
-import type { Origin } from "../replies/replies.ts";
-import type { GroupBase } from "../replica/context.ts";
-import type { AuditNotes } from "../replica/audit-notes.ts";
-import type { PeerDisks } from "../members/peer-disks.ts";
-import type { NodeKeyring } from "../keys/node-keyring.ts";
-import type { PeerLinks } from "../members/peer-links.ts";
-import type { Replies } from "../replies/replies.ts";
 import type { LinkRights } from "../access/link-rights.ts";
 import type { LinkSources } from "../access/link-sources.ts";
+import type { Group } from "../groups/group.ts";
+import type { HealthChecks } from "../health/health-checks.ts";
+import type { NodeKeyring } from "../keys/node-keyring.ts";
+import { isAsWanted, nextMembership } from "../members/next-membership.ts";
+import type { PeerDisks } from "../members/peer-disks.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
+import type { AuditNotes } from "../replica/audit-notes.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Origin, Replies } from "../replies/replies.ts";
 
 /** The maximum number of pending requests. Further ones fail with `overloaded`. */
 const WAITING_MAX = 64;

@@ -5,26 +5,25 @@ import { KEY_BYTES } from "../../../core/base/seams.ts";
 import type { AuditKind } from "../../../core/kv/audit/entry.ts";
 import { isWord } from "../../../core/wire/fields.ts";
 import type { ChangeKeysRequest, Request } from "../../../core/wire/request-messages.ts";
+import type { LinkRights } from "../access/link-rights.ts";
+import type { LinkSources } from "../access/link-sources.ts";
 import type { Group } from "../groups/group.ts";
 import type { Groups } from "../groups/groups.ts";
 import type { Status } from "../health/status.ts";
+import type { Compaction } from "../history/compaction.ts";
 import { historyReport } from "../history/history-size.ts";
-import type { Origin } from "../replies/replies.ts";
+import type { NodeKeyring } from "../keys/node-keyring.ts";
+import type { Survey } from "../leading/survey.ts";
+import type { PeerDisks } from "../members/peer-disks.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
+import type { PeerTrust } from "../members/peer-trust.ts";
+import type { AuditNotes } from "../replica/audit-notes.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Origin, Replies } from "../replies/replies.ts";
+import type { Space } from "../space/space.ts";
 import { LeadershipTransfers } from "./leadership-transfers.ts";
 import { logPage } from "./log-page.ts";
 import { MemberChanges } from "./member-changes.ts";
-import type { GroupBase } from "../replica/context.ts";
-import type { AuditNotes } from "../replica/audit-notes.ts";
-import type { Compaction } from "../history/compaction.ts";
-import type { PeerDisks } from "../members/peer-disks.ts";
-import type { NodeKeyring } from "../keys/node-keyring.ts";
-import type { PeerLinks } from "../members/peer-links.ts";
-import type { Replies } from "../replies/replies.ts";
-import type { LinkRights } from "../access/link-rights.ts";
-import type { LinkSources } from "../access/link-sources.ts";
-import type { Space } from "../space/space.ts";
-import type { Survey } from "../leading/survey.ts";
-import type { PeerTrust } from "../members/peer-trust.ts";
 
 /** The number of path probes sent to each member. */
 const MEASURING_PACKETS = 32;
@@ -66,7 +65,27 @@ export interface DefragmentRequests {
   readonly defragmenter: Pick<Groups["defragmenter"], "request" | "canAwait">;
 }
 
-interface Context extends Pick<GroupBase, "certificates" | "clock" | "consensus" | "group" | "identity" | "log" | "measures" | "name" | "options" | "recorder" | "roster" | "snapshotStorage" | "state" | "storage" | "time" | "transport"> {
+interface Context
+  extends Pick<
+    GroupBase,
+    | "certificates"
+    | "clock"
+    | "consensus"
+    | "group"
+    | "homeState"
+    | "identity"
+    | "log"
+    | "measures"
+    | "name"
+    | "options"
+    | "recorder"
+    | "roster"
+    | "snapshotStorage"
+    | "state"
+    | "storage"
+    | "time"
+    | "transport"
+  > {
   readonly auditNotes: AuditNotes;
   readonly compaction: Compaction;
   readonly disks: Pick<PeerDisks, "etcdUrlOf" | "incarnationOf">;

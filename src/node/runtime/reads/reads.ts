@@ -6,7 +6,9 @@ import { SuspensionClock } from "../../../core/base/suspension-clock.ts";
 import { QueueIndex } from "../../../core/kv/history/queue-index.ts";
 import { withoutValues } from "../../../core/kv/keys-only.ts";
 import type { Freshness } from "../../../core/wire/reply-messages.ts";
-import type { Origin } from "../replies/replies.ts";
+import type { AuditNotes } from "../replica/audit-notes.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Origin, Replies } from "../replies/replies.ts";
 import { awaitsSteps } from "./hidden-steps.ts";
 import { isPast, type PastRequest, pastAnswer } from "./past-answer.ts";
 import type { PastReads } from "./past-reads.ts";
@@ -15,8 +17,6 @@ import { changesSinceArrival, readRefusal } from "./shard-reads.ts";
 import { Staleness } from "./staleness.ts";
 import { revisionAt, uncertaintyReason } from "./time-reads.ts";
 import { type Floor, isReached, type ReadRequest, type WaitingRead, WaitingReads } from "./waiting-reads.ts";
-import type { GroupBase } from "../replica/context.ts";
-import type { Replies } from "../replies/replies.ts";
 
 const NO_LEADER = failure(
   "no_leader",
@@ -39,7 +39,8 @@ const PAUSE_ITERATIONS = 8;
  */
 const REVISION_WAIT = { share: 0.8, msMax: 60_000, readsMax: 4_096 };
 
-interface Context extends Pick<GroupBase, "bounds" | "clock" | "consensus" | "state" | "time"> {
+interface Context extends Pick<GroupBase, "bounds" | "clock" | "consensus" | "group" | "state" | "time"> {
+  readonly auditNotes: AuditNotes;
   readonly replies: Replies;
 }
 

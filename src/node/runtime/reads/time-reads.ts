@@ -2,11 +2,11 @@ import { type Failure, failure } from "../../../core/base/errors.ts";
 import { badRequest } from "../../../core/kv/arguments/invalid-reasons.ts";
 import { clockText } from "../../../core/kv/audit/clock-uncertainty.ts";
 import { changesAround, firstChangeFrom, SKEW_MS_MAX } from "../../../core/kv/history/revision-at.ts";
+import type { AuditNotes } from "../replica/audit-notes.ts";
+import type { GroupBase } from "../replica/context.ts";
 import type { State } from "../state/state.ts";
 import { lastArrival } from "./shard-reads.ts";
 import type { ReadRequest } from "./waiting-reads.ts";
-import type { GroupBase } from "../replica/context.ts";
-import type { AuditNotes } from "../replica/audit-notes.ts";
 
 /** To allow for client clock skew, a read may wait for a timestamp up to this far ahead of the leader's clock. */
 const AHEAD_MS_MAX = 2_000;
@@ -57,7 +57,12 @@ function wrongClockReason(atMs: number, nextMs: number, clockMs: number): Failur
 /** Returns an error if the audit trail marks the read's timestamp as uncertain because of a clock jump. */
 export function uncertaintyReason(
   atMs: number,
-  { state, auditNotes, group, clock }: Pick<GroupBase, "clock" | "group" | "state"> & { readonly auditNotes: AuditNotes; },
+  {
+    state,
+    auditNotes,
+    group,
+    clock,
+  }: Pick<GroupBase, "clock" | "group" | "state"> & { readonly auditNotes: AuditNotes },
 ): Failure | undefined {
   const { machine, reader } = state;
   const around = (wallMs: number) => changesAround(reader, machine, wallMs);

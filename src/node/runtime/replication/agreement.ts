@@ -11,7 +11,10 @@ import type { GroupBase } from "../replica/context.ts";
  */
 const HAND_OVER_MS = 60_000;
 
-type Context = Pick<GroupBase, "alarms" | "group" | "groupRoster" | "log" | "marks" | "quarantine" | "self" | "state">;
+type Context = Pick<
+  GroupBase,
+  "alarms" | "group" | "groupRoster" | "log" | "marks" | "quarantine" | "self" | "state"
+>;
 
 /**
  * Verifies that all members derive the same state from the same slots. Followers send their state hash in heartbeat

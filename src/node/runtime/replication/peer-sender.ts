@@ -14,22 +14,26 @@ import type { LinkId, Withdrawable } from "../../../core/transport/service.ts";
 import { encodePeer } from "../../../core/wire/members/peer-codec.ts";
 import { encodeQuiescence } from "../../../core/wire/members/quiescence-codec.ts";
 import { encodeSnapshotMessage, type SnapshotMessage } from "../../../core/wire/members/snapshot-codec.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
+import type { PeerTrust } from "../members/peer-trust.ts";
+import type { RootQuiescence } from "../members/root-quiescence.ts";
+import type { Vouching } from "../members/vouching.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Space } from "../space/space.ts";
 import { forwardedAmong } from "../writes/forwarded-writes.ts";
+import type { Proposals } from "../writes/proposals.ts";
+import type { ResultLevels } from "../writes/result-levels.ts";
 import type { Agreement } from "./agreement.ts";
 import { LateAccepts } from "./late-accepts.ts";
-import type { GroupBase } from "../replica/context.ts";
-import type { PeerLinks } from "../members/peer-links.ts";
-import type { Proposals } from "../writes/proposals.ts";
-import type { RootQuiescence } from "../members/root-quiescence.ts";
-import type { ResultLevels } from "../writes/result-levels.ts";
-import type { Space } from "../space/space.ts";
-import type { PeerTrust } from "../members/peer-trust.ts";
-import type { Vouching } from "../members/vouching.ts";
 
 /** Messages that do not depend on the sender's promises. */
 const LEARNING: ReadonlySet<Message["kind"]> = new Set(["fetch", "chosen", "read-index"]);
 
-interface Context extends Pick<GroupBase, "clock" | "consensus" | "counters" | "group" | "groupRoster" | "self" | "time" | "transport"> {
+interface Context
+  extends Pick<
+    GroupBase,
+    "clock" | "consensus" | "counters" | "group" | "groupRoster" | "self" | "time" | "transport"
+  > {
   readonly peers: Pick<PeerLinks, "linkTo">;
   readonly proposals: Proposals;
   readonly quiescence: RootQuiescence;

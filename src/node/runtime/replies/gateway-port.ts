@@ -23,11 +23,11 @@ import {
 import type { Reply } from "../../../core/wire/reply-messages.ts";
 import type { Request } from "../../../core/wire/request-messages.ts";
 import { forbiddenRequest } from "../../../core/wire/request-rights.ts";
+import type { LinkRights } from "../access/link-rights.ts";
 import { OWN_LINK } from "../access/link-rights.ts";
+import type { LinkSources } from "../access/link-sources.ts";
 import type { AnswerObserver } from "../base/node-recorder.ts";
 import type { NodeBase } from "../replica/context.ts";
-import type { LinkRights } from "../access/link-rights.ts";
-import type { LinkSources } from "../access/link-sources.ts";
 
 /** The final attempt starts this long before the deadline, so that an error still arrives in time. */
 const NOTICE_MS = 50;
@@ -46,7 +46,10 @@ interface Home {
 
 /** The stream to the gateway, and the requests awaiting retry. The gateway limits their count and size. */
 export class GatewayPort {
-  readonly context: Pick<NodeBase, "bounds" | "clock" | "gatewayStream" | "identity"> & { readonly rights: LinkRights; readonly sources: LinkSources; };
+  readonly context: Pick<NodeBase, "bounds" | "clock" | "gatewayStream" | "identity"> & {
+    readonly rights: LinkRights;
+    readonly sources: LinkSources;
+  };
   readonly home: Home;
   /** Unique per gateway process, so that it never receives a reply meant for its predecessor. */
   link = (OWN_LINK - 1) as LinkId;

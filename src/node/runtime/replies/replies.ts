@@ -1,19 +1,17 @@
 import { type Failure, failure } from "../../../core/base/errors.ts";
-import type { Slot } from "../../../core/base/ids.ts";
 import type { CommandOutcome } from "../../../core/kv/outcome.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
 import { encodeReply } from "../../../core/wire/client-codec.ts";
 import type { Freshness, Reply, ReplyBody } from "../../../core/wire/reply-messages.ts";
-import type { LeaderHint } from "../../../core/wire/status-messages.ts";
 import { OWN_LINK } from "../access/link-rights.ts";
-import type { AnswerObserver } from "../base/node-recorder.ts";
-import type { Timed } from "../leading/traffic-meter.ts";
-import type { Meter } from "../metrics/load.ts";
-import type { GatewayCall } from "./gateway-port.ts";
-import type { NodeBase, ReplyHead } from "../replica/context.ts";
-import type { Bootstrapper } from "../members/bootstrapper.ts";
 import type { Refusals } from "../access/refusals.ts";
+import type { AnswerObserver } from "../base/node-recorder.ts";
 import type { Survey } from "../leading/survey.ts";
+import type { Timed } from "../leading/traffic-meter.ts";
+import type { Bootstrapper } from "../members/bootstrapper.ts";
+import type { Meter } from "../metrics/load.ts";
+import type { NodeBase, ReplyHead } from "../replica/context.ts";
+import type { GatewayCall } from "./gateway-port.ts";
 
 /** Where to send a reply: a link and the sender's request id. */
 export interface Origin {

@@ -8,11 +8,11 @@ import type { Command } from "../../../core/kv/command.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
 import type { Reply } from "../../../core/wire/reply-messages.ts";
 import type { Request } from "../../../core/wire/request-messages.ts";
+import type { NodeBase } from "../replica/context.ts";
 import { CALLER_GONE } from "../replies/gateway-port.ts";
 import type { Origin } from "../replies/replies.ts";
 import { Overload } from "./overload.ts";
 import type { Relay } from "./relay.ts";
-import type { NodeBase } from "../replica/context.ts";
 
 /** The maximum number of retries that share one write's reply. Further retries are queued. */
 const REPEATS_MAX = 4;

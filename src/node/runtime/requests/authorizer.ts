@@ -20,20 +20,19 @@ import {
   type WatchRequest,
 } from "../../../core/wire/request-messages.ts";
 import { forbiddenChange } from "../../../core/wire/request-rights.ts";
+import type { LinkRights } from "../access/link-rights.ts";
 import { isGatewayLink, OUTDATED } from "../access/link-rights.ts";
+import type { LinkSources } from "../access/link-sources.ts";
 import type { AnswerObserver } from "../base/node-recorder.ts";
 import type { Group } from "../groups/group.ts";
 import { ROOT_GROUP_UNAVAILABLE } from "../groups/groups.ts";
+import type { NodeKeyring } from "../keys/node-keyring.ts";
 import type { OperatorRequest } from "../operator/operator-requests.ts";
+import type { NodeBase } from "../replica/context.ts";
 import type { Origin } from "../replies/replies.ts";
 import { type EncodedCommand, encodedCommand } from "../writes/encoded-command.ts";
 import { NOT_READY } from "../writes/writes.ts";
 import { demotedBy, lastAdminRefusal } from "./last-admin.ts";
-import type { NodeBase } from "../replica/context.ts";
-import type { NodeKeyring } from "../keys/node-keyring.ts";
-import type { LinkRights } from "../access/link-rights.ts";
-import type { LinkSources } from "../access/link-sources.ts";
-import type { Proposals } from "../writes/proposals.ts";
 
 const CONFIRMATIONS_MAX = 1_024;
 /** A client retries after this, so a request never runs long after its sender has given up. */
@@ -76,14 +75,13 @@ interface Asker {
 
 interface Context extends Pick<NodeBase, "name"> {
   readonly keyring: NodeKeyring | undefined;
-  readonly proposals: Proposals;
   readonly rights: LinkRights;
   readonly sources: LinkSources;
 }
 
 /** The single point of authorization for requests. */
 export class Authorizer {
-  readonly #context: Pick<NodeBase, "name"> & { readonly keyring: NodeKeyring | undefined; readonly rights: LinkRights; readonly sources: LinkSources; };
+  readonly #context: Context;
   readonly #home: Group;
   readonly #asker: Asker;
   #confirming = 0;

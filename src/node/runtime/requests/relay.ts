@@ -10,17 +10,17 @@ import { encodeRequest } from "../../../core/wire/client-codec.ts";
 import type { ForwardedWrite } from "../../../core/wire/members/received.ts";
 import type { Reply } from "../../../core/wire/reply-messages.ts";
 import type { Request, Routing } from "../../../core/wire/request-messages.ts";
+import type { LinkRights } from "../access/link-rights.ts";
+import type { Refusals } from "../access/refusals.ts";
 import type { Group } from "../groups/group.ts";
 import { type Groups, ROOT_GROUP_UNAVAILABLE } from "../groups/groups.ts";
+import type { Survey } from "../leading/survey.ts";
+import type { Bootstrapper } from "../members/bootstrapper.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
+import type { NodeBase } from "../replica/context.ts";
 import type { Origin } from "../replies/replies.ts";
 import { Replies } from "../replies/replies.ts";
 import { answers, type WriteIdentity } from "../writes/awaited-slots.ts";
-import type { NodeBase } from "../replica/context.ts";
-import type { Bootstrapper } from "../members/bootstrapper.ts";
-import type { PeerLinks } from "../members/peer-links.ts";
-import type { Refusals } from "../access/refusals.ts";
-import type { LinkRights } from "../access/link-rights.ts";
-import type { Survey } from "../leading/survey.ts";
 
 /** The maximum number of forwarded requests in flight. Further ones fail with `overloaded`. */
 const RELAYED_MAX = 65_536;
@@ -42,7 +42,8 @@ interface Relayed {
   readonly deadlineMs: number;
 }
 
-interface Context extends Pick<NodeBase, "clock" | "counters" | "measures" | "name" | "roster" | "self" | "transport"> {
+interface Context
+  extends Pick<NodeBase, "clock" | "counters" | "measures" | "name" | "roster" | "self" | "transport"> {
   readonly bootstrapper: Pick<Bootstrapper, "reason">;
   readonly peers: Pick<PeerLinks, "linkTo">;
   readonly refusals: Refusals;

@@ -14,9 +14,9 @@ import { addedBytes } from "../../../core/kv/exactly-once/exactly-once.ts";
 import { storedOutcome } from "../../../core/kv/outcome.ts";
 import { MOVE_STEP } from "../../../core/kv/shards/move-step.ts";
 import type { Group } from "../groups/group.ts";
+import type { NodeBase } from "../replica/context.ts";
 import type { Origin } from "../replies/replies.ts";
 import { type EncodedCommand, isExecuted } from "../writes/encoded-command.ts";
-import type { NodeBase } from "../replica/context.ts";
 import type { ResultLevels } from "../writes/result-levels.ts";
 
 /** About two million small results fit in its shared part. */

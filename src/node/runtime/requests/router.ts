@@ -16,11 +16,15 @@ import { decodeCommand } from "../../../core/wire/commands/command-codec.ts";
 import { BEGUN, type CallHead, decodeCall, encodeNeed } from "../../../core/wire/port-codec.ts";
 import type { ReplyBody } from "../../../core/wire/reply-messages.ts";
 import type { Request } from "../../../core/wire/request-messages.ts";
+import type { LinkRights } from "../access/link-rights.ts";
 import { OWN_LINK, senderIn } from "../access/link-rights.ts";
+import type { LinkSources } from "../access/link-sources.ts";
 import type { AnswerObserver } from "../base/node-recorder.ts";
 import type { Group } from "../groups/group.ts";
 import { type Groups, ROOT_GROUP_UNAVAILABLE } from "../groups/groups.ts";
 import type { Status } from "../health/status.ts";
+import type { NodeKeyring } from "../keys/node-keyring.ts";
+import type { Vouching } from "../members/vouching.ts";
 import { isDataRequest, type Meter } from "../metrics/load.ts";
 import {
   type DefragmentRequests,
@@ -29,22 +33,17 @@ import {
   OperatorRequests,
 } from "../operator/operator-requests.ts";
 import { ReadVotes } from "../reads/read-votes.ts";
+import type { NodeBase } from "../replica/context.ts";
 import { CALLER_GONE, GatewayCall, GatewayPort } from "../replies/gateway-port.ts";
 import type { Origin } from "../replies/replies.ts";
 import { identityOf } from "../writes/awaited-slots.ts";
 import { SHARED_BYTES_MAX } from "../writes/forwarded-writes.ts";
+import type { ResultLevels } from "../writes/result-levels.ts";
 import { AdmissionControl, type RequestJob } from "./admission-control.ts";
 import { Authorizer, restricted, type Write } from "./authorizer.ts";
 import type { Relay } from "./relay.ts";
 import { ResultBudget } from "./result-budget.ts";
 import { WaitNotices } from "./wait-notices.ts";
-import type { NodeBase } from "../replica/context.ts";
-import type { NodeKeyring } from "../keys/node-keyring.ts";
-import type { Proposals } from "../writes/proposals.ts";
-import type { ResultLevels } from "../writes/result-levels.ts";
-import type { LinkRights } from "../access/link-rights.ts";
-import type { LinkSources } from "../access/link-sources.ts";
-import type { Vouching } from "../members/vouching.ts";
 
 /** The context shared by all requests in a packet. */
 export interface Arrival {
@@ -69,9 +68,24 @@ const TIMED = new Set<Request["kind"]>(["mutate", "get", "range", "leases", "his
 /** The fraction of its timeout that a request may spend queued. The rest allows for unknown network delay. */
 const WAITING_PART = 0.8;
 
-interface Context extends Pick<NodeBase, "alarms" | "bounds" | "clock" | "counters" | "crypto" | "gatewayStream" | "identity" | "load" | "name" | "options" | "recorder" | "roster" | "self"> {
+interface Context
+  extends Pick<
+    NodeBase,
+    | "alarms"
+    | "bounds"
+    | "clock"
+    | "counters"
+    | "crypto"
+    | "gatewayStream"
+    | "identity"
+    | "load"
+    | "name"
+    | "options"
+    | "recorder"
+    | "roster"
+    | "self"
+  > {
   readonly keyring: NodeKeyring | undefined;
-  readonly proposals: Proposals;
   readonly resultLevels: ResultLevels;
   readonly rights: LinkRights;
   readonly sources: LinkSources;

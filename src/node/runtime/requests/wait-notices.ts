@@ -1,7 +1,7 @@
 import type { LinkId } from "../../../core/transport/service.ts";
-import type { Replies } from "../replies/replies.ts";
-import type { NodeBase } from "../replica/context.ts";
 import type { LinkRights } from "../access/link-rights.ts";
+import type { NodeBase } from "../replica/context.ts";
+import type { Replies } from "../replies/replies.ts";
 
 /** Shorter waits do not trigger the client's failure detection. */
 const TOLD_WAIT_MS_MIN = 100;
@@ -10,19 +10,20 @@ const NOTICE_EVERY_MS = 1_000;
 /** It is repeated sooner if the wait has grown by this factor. A client follows up after twice the announced wait. */
 const GROWTH = 1.5;
 
+interface Context extends Pick<NodeBase, "clock"> {
+  readonly rights: LinkRights;
+}
+
 /**
  * Tells clients that their requests are queued. Otherwise they would retransmit, probe the node and finally reconnect, all of
  * which adds load and would sustain the overload indefinitely.
  */
 export class WaitNotices {
-  readonly #context: Pick<NodeBase, "clock"> & { readonly rights: LinkRights; };
+  readonly #context: Context;
   readonly #home: { readonly replies: Pick<Replies, "notify"> };
   readonly #told = new Map<LinkId, { readonly atMs: number; readonly waitMs: number }>();
 
-  constructor(
-    context: Pick<NodeBase, "clock"> & { readonly rights: LinkRights; },
-    home: { readonly replies: Pick<Replies, "notify"> },
-  ) {
+  constructor(context: Context, home: { readonly replies: Pick<Replies, "notify"> }) {
     this.#context = context;
     this.#home = home;
   }

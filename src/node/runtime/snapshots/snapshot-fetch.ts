@@ -11,9 +11,9 @@ import {
   type SnapshotOutline,
   type SnapshotReceiver,
 } from "../../storage/snapshot.ts";
+import type { GroupBase } from "../replica/context.ts";
 import type { Notices } from "../replica/notices.ts";
 import type { PeerSender } from "../replication/peer-sender.ts";
-import type { GroupBase } from "../replica/context.ts";
 import type { Space } from "../space/space.ts";
 
 /** A member that does not answer a snapshot request within this time is skipped. */

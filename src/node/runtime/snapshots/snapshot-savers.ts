@@ -4,9 +4,9 @@ import type { LinkId } from "../../../core/transport/service.ts";
 import type { ReplyBody } from "../../../core/wire/reply-messages.ts";
 import type { Request, SnapshotRequest } from "../../../core/wire/request-messages.ts";
 import type { SnapshotManifest } from "../../storage/snapshot.ts";
-import type { SnapshotMaker } from "./snapshot-maker.ts";
-import type { GroupBase } from "../replica/context.ts";
 import type { LinkSources } from "../access/link-sources.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { SnapshotMaker } from "./snapshot-maker.ts";
 
 /** An operator's download is considered abandoned after this idle time, and the snapshot may be replaced. */
 const SAVING_MS = 30_000;

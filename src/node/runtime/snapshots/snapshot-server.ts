@@ -3,10 +3,10 @@ import type { NodeId } from "../../../core/base/ids.ts";
 import type { SentCopy } from "../../../core/wire/disk-metrics.ts";
 import { NO_SNAPSHOT, type SnapshotMessage } from "../../../core/wire/members/snapshot-codec.ts";
 import type { SnapshotDraft } from "../../storage/snapshot.ts";
+import type { GroupBase } from "../replica/context.ts";
 import type { PeerSender } from "../replication/peer-sender.ts";
 import type { Pins } from "./pins.ts";
 import type { SnapshotMaker } from "./snapshot-maker.ts";
-import type { GroupBase } from "../replica/context.ts";
 
 type Offer = Extract<SnapshotMessage, { kind: "snapshot-offer" }>;
 type ChunkAsk = Extract<SnapshotMessage, { kind: "chunk-ask" }>;

@@ -4,24 +4,39 @@ import { LOG_TAIL } from "../../../core/paxos/log/log-tail.ts";
 import { isOnlyVoter } from "../../../core/paxos/membership/membership-step.ts";
 import type { SnapshotMessage } from "../../../core/wire/members/snapshot-codec.ts";
 import type { DefragmentHooks, DefragmentOutcome } from "../../storage/storage.ts";
+import type { LinkSources } from "../access/link-sources.ts";
 import { WASTE } from "../base/node-options.ts";
+import type { GroupBase } from "../replica/context.ts";
 import type { Notices } from "../replica/notices.ts";
 import type { PeerSender } from "../replication/peer-sender.ts";
+import type { Space } from "../space/space.ts";
 import { Pins } from "./pins.ts";
 import { type ReadyState, SnapshotFetch } from "./snapshot-fetch.ts";
 import { SnapshotMaker } from "./snapshot-maker.ts";
 import { SnapshotSavers } from "./snapshot-savers.ts";
 import { SnapshotServer } from "./snapshot-server.ts";
-import type { GroupBase } from "../replica/context.ts";
-import type { LinkSources } from "../access/link-sources.ts";
-import type { Space } from "../space/space.ts";
 
 /** A temporary snapshot is retained this long after its last use, so that a transfer can resume. */
 const RESUMABLE_MS = 45_000;
 /** The maximum time that a snapshot keeps data that the state has discarded. */
 const STALE_MS = 24 * 3_600_000;
 
-interface Context extends Pick<GroupBase, "alarms" | "clock" | "consensus" | "group" | "options" | "random" | "roster" | "self" | "snapshotStorage" | "state" | "storage" | "time"> {
+interface Context
+  extends Pick<
+    GroupBase,
+    | "alarms"
+    | "clock"
+    | "consensus"
+    | "group"
+    | "options"
+    | "random"
+    | "roster"
+    | "self"
+    | "snapshotStorage"
+    | "state"
+    | "storage"
+    | "time"
+  > {
   readonly sources: LinkSources;
   readonly space: Space;
 }

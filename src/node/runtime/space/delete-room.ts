@@ -1,11 +1,11 @@
 import type { NodeId } from "../../../core/base/ids.ts";
 import { UNTOUCHED_DIVISOR } from "../../../core/base/limits.ts";
 import type { SpaceReport } from "../../../core/wire/members/received.ts";
+import type { GroupBase } from "../replica/context.ts";
 import { deleteBytes, LASTING_PART, rewrittenBytes } from "./delete-size.ts";
+import type { MemberSpace } from "./member-space.ts";
 import { EXHAUSTED_PART } from "./pressure.ts";
 import { PAGE_FACTOR } from "./room.ts";
-import type { GroupBase } from "../replica/context.ts";
-import type { MemberSpace } from "./member-space.ts";
 
 /** However full a disk is, deletes may take this part of what is left between two compactions, or else nothing could be freed. */
 const ALLOWANCE_PART = 1 / 16;

@@ -1,6 +1,6 @@
 import type { Fitness } from "../../../core/paxos/fitness.ts";
-import type { State } from "../state/state.ts";
 import type { NodeBase } from "../replica/context.ts";
+import type { State } from "../state/state.ts";
 import type { Space } from "./space.ts";
 
 /** The current condition of the node's disks, which all its groups share. */
@@ -14,7 +14,7 @@ export const SOUND_DISK: DiskCondition = { fitness: "fit", storesEntries: true }
 
 /** Checks free space and stalled writes, and raises or clears the corresponding alarms. */
 export function examineDisks(
-  { space, storage, alarms }: Pick<NodeBase, "alarms" | "storage"> & { readonly space: Space; },
+  { space, storage, alarms }: Pick<NodeBase, "alarms" | "storage"> & { readonly space: Space },
   states: readonly Pick<State, "bytes" | "isStalled">[],
 ): DiskCondition {
   space.look({ logBytes: storage.logBytes(), stateBytes: states.reduce((sum, { bytes }) => sum + bytes, 0) });

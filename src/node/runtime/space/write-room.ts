@@ -8,12 +8,12 @@
 
 import { type Failure, failure } from "../../../core/base/errors.ts";
 import type { NodeId } from "../../../core/base/ids.ts";
-import { storesEntries } from "./delete-room.ts";
-import { CRITICAL_PART } from "./pressure.ts";
-import { FREEING, RECLAIM_ADVICE, storedBytesOf } from "./space.ts";
 import type { GroupBase } from "../replica/context.ts";
+import { storesEntries } from "./delete-room.ts";
 import type { MemberSpace } from "./member-space.ts";
+import { CRITICAL_PART } from "./pressure.ts";
 import type { Space } from "./space.ts";
+import { FREEING, RECLAIM_ADVICE, storedBytesOf } from "./space.ts";
 
 /** Longer than the pause between a client's attempts. */
 const SHORTAGE_MS = 3_000;

@@ -3,9 +3,9 @@ import { WorkBudget } from "../../../core/kv/history/work-budget.ts";
 import { isInInterval, type KeyRecord } from "../../../core/kv/key-record.ts";
 import { isInScope } from "../../../core/kv/shards/shard.ts";
 import type { WatchRequest } from "../../../core/wire/request-messages.ts";
+import type { GroupBase } from "../replica/context.ts";
 import { type LateWatch, missedChanges } from "./missed-events.ts";
 import type { RowSummaries } from "./row-summaries.ts";
-import type { GroupBase } from "../replica/context.ts";
 
 /** The cost of fetching the value before a change, in events. */
 const PREVIOUS_COST = 4;

@@ -11,13 +11,12 @@ import type { LinkId } from "../../../core/transport/service.ts";
 import type { AnswerOf } from "../../../core/wire/reply-messages.ts";
 import type { WatchRequest } from "../../../core/wire/request-messages.ts";
 import { watchEnd } from "../reads/shard-reads.ts";
-import type { Origin } from "../replies/replies.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Origin, Replies } from "../replies/replies.ts";
 import { isWanted, previousRecord, scanHistory } from "./history-scan.ts";
 import { type LateWatch, skipUntouched } from "./missed-events.ts";
 import { RowSummaries } from "./row-summaries.ts";
 import { WatchPage } from "./watch-page.ts";
-import type { GroupBase } from "../replica/context.ts";
-import type { Replies } from "../replies/replies.ts";
 
 /** The maximum number of pending watches. Further ones fail with `overloaded`. Each uses about a kilobyte. */
 export const WATCHES_MAX = 65_536;

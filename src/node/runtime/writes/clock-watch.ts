@@ -10,8 +10,8 @@ import { AUDIT_NOTES } from "../../../core/kv/audit/entry.ts";
 import type { Operation } from "../../../core/kv/command.ts";
 import { changesAround, SKEW_MS_MAX } from "../../../core/kv/history/revision-at.ts";
 import { hasGapAt } from "../reads/time-reads.ts";
-import type { GroupBase } from "../replica/context.ts";
 import type { AuditNotes } from "../replica/audit-notes.ts";
+import type { GroupBase } from "../replica/context.ts";
 
 /** Synchronized clocks differ by less than this. */
 const BEHIND_MS_MAX = 2_000;

@@ -1,14 +1,15 @@
+import type { Compaction } from "../history/compaction.ts";
 import { discardable, needsOf, oldestHold, warnOfOverride } from "../history/retention.ts";
+import type { PeerDisks } from "../members/peer-disks.ts";
+import type { GroupBase } from "../replica/context.ts";
 import { encodedCommand } from "./encoded-command.ts";
 import type { Admitted } from "./proposals.ts";
-import type { GroupBase } from "../replica/context.ts";
-import type { Compaction } from "../history/compaction.ts";
-import type { PeerDisks } from "../members/peer-disks.ts";
 
 /** The interval between a leader's compaction checks. */
 const LOOK_MS = 5000;
 
-interface Context extends Pick<GroupBase, "clock" | "group" | "log" | "options" | "roster" | "state" | "time"> {
+interface Context
+  extends Pick<GroupBase, "clock" | "group" | "homeState" | "log" | "options" | "roster" | "state" | "time"> {
   readonly compaction: Compaction;
   readonly disks: Pick<PeerDisks, "etcdUrlOf">;
 }

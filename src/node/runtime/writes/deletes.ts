@@ -13,6 +13,7 @@ import type { Slot } from "../../../core/base/ids.ts";
 import { KEY_BYTES_MAX, SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import type { Operation, OperationOf } from "../../../core/kv/command.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
+import type { GroupBase } from "../replica/context.ts";
 import { ALLOWANCE_BYTES_MIN, DeleteRoom, type Room } from "../space/delete-room.ts";
 import {
   type Deletion,
@@ -25,12 +26,11 @@ import {
   SLOT_DELETE_BYTES_MAX,
   scanKeys,
 } from "../space/delete-size.ts";
+import type { MemberSpace } from "../space/member-space.ts";
+import type { Space } from "../space/space.ts";
 import { FREEING, mebibytes } from "../space/space.ts";
 import { encodedCommand, isExecuted } from "./encoded-command.ts";
 import type { Admitted } from "./proposals.ts";
-import type { GroupBase } from "../replica/context.ts";
-import type { MemberSpace } from "../space/member-space.ts";
-import type { Space } from "../space/space.ts";
 
 /** A small delete needs room only on a quorum. One full follower must not keep clients from releasing their locks. */
 const SMALL_BYTES_MAX = ALLOWANCE_BYTES_MIN;
@@ -53,7 +53,11 @@ interface Charge {
   isAwaited: boolean;
 }
 
-interface Context extends Pick<GroupBase, "alarms" | "clock" | "consensus" | "group" | "groupRoster" | "roster" | "self" | "state" | "time"> {
+interface Context
+  extends Pick<
+    GroupBase,
+    "alarms" | "clock" | "consensus" | "group" | "groupRoster" | "roster" | "self" | "state" | "time"
+  > {
   readonly memberSpace: MemberSpace;
   readonly space: Space;
 }

@@ -1,8 +1,8 @@
 import type { Operation } from "../../../core/kv/command.ts";
-import { hasEtcdApi } from "../history/retention.ts";
-import type { GroupBase } from "../replica/context.ts";
 import type { Compaction } from "../history/compaction.ts";
+import { hasEtcdApi } from "../history/retention.ts";
 import type { PeerDisks } from "../members/peer-disks.ts";
+import type { GroupBase } from "../replica/context.ts";
 import type { Proposals } from "./proposals.ts";
 
 /** Clients find a new leader within this time, so leases with a longer remaining TTL need no extension. */
@@ -10,7 +10,8 @@ const ENDANGERED_MS = 60_000;
 /** The queue limit for internal renewals, which leaves capacity for client writes. */
 const QUEUED_MAX = 256;
 
-interface Context extends Pick<GroupBase, "group" | "log" | "options" | "roster" | "state" | "time"> {
+interface Context
+  extends Pick<GroupBase, "group" | "homeState" | "log" | "options" | "roster" | "state" | "time"> {
   readonly compaction: Compaction;
   readonly disks: Pick<PeerDisks, "etcdUrlOf">;
   readonly proposals: Proposals;

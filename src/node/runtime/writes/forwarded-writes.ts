@@ -6,11 +6,10 @@ import type { Operation } from "../../../core/kv/command.ts";
 import type { Machine } from "../../../core/kv/machine.ts";
 import type { Progress } from "../../../core/paxos/messages.ts";
 import type { ForwardedWrite } from "../../../core/wire/members/received.ts";
-import { grantsIsolatedLease } from "./own-leases.ts";
-import type { ProposedBatch } from "./proposals.ts";
-import type { GroupBase } from "../replica/context.ts";
 import type { PeerLinks } from "../members/peer-links.ts";
-import type { Proposals } from "./proposals.ts";
+import type { GroupBase } from "../replica/context.ts";
+import { grantsIsolatedLease } from "./own-leases.ts";
+import type { Proposals, ProposedBatch } from "./proposals.ts";
 
 /** A vote is shared only while at most this much is pending. It also covers the open slots below its own. */
 export const SHARED_BYTES_MAX = 32 * 1024;
@@ -47,7 +46,7 @@ export function mustApplyAtLeaderFirst(operation: Operation, machine: Pick<Machi
  */
 export function forwardedAmong(
   origins: ProposedBatch["origins"],
-  { groupRoster, peers }: Pick<GroupBase, "groupRoster"> & { readonly peers: Pick<PeerLinks, "linkTo">; },
+  { groupRoster, peers }: Pick<GroupBase, "groupRoster"> & { readonly peers: Pick<PeerLinks, "linkTo"> },
 ): readonly ForwardedWrite[] {
   const forwarded: ForwardedWrite[] = [];
   for (const { id: member, role } of groupRoster.members) {
@@ -60,7 +59,8 @@ export function forwardedAmong(
   return forwarded;
 }
 
-interface Context extends Pick<GroupBase, "consensus" | "groupRoster" | "options" | "self" | "state" | "transport"> {
+interface Context
+  extends Pick<GroupBase, "consensus" | "groupRoster" | "options" | "self" | "state" | "transport"> {
   readonly peers: Pick<PeerLinks, "linkTo">;
   readonly proposals: Proposals;
 }

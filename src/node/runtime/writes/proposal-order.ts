@@ -16,8 +16,16 @@ import { AUDIT_NOTES } from "../../../core/kv/audit/entry.ts";
 import { installationAct } from "../../../core/kv/audit/withdrawals.ts";
 import { changedKeysMax, type Operation } from "../../../core/kv/command.ts";
 import type { NodeKeys } from "../base/node-keys.ts";
+import type { Compaction } from "../history/compaction.ts";
+import type { PeerDisks } from "../members/peer-disks.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
 import { futureReason } from "../reads/time-reads.ts";
+import type { AuditNotes } from "../replica/audit-notes.ts";
 import type { Stamp } from "../replica/cluster-clock.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Replies } from "../replies/replies.ts";
+import type { MemberSpace } from "../space/member-space.ts";
+import type { Space } from "../space/space.ts";
 import { ClockWatch } from "./clock-watch.ts";
 import { Compactor } from "./compactor.ts";
 import { Deletes, expiryBrake } from "./deletes.ts";
@@ -26,14 +34,6 @@ import { EtcdUpkeep } from "./etcd-upkeep.ts";
 import { withOwnLeases } from "./own-leases.ts";
 import type { Admitted, Proposals } from "./proposals.ts";
 import { usableVersion } from "./upgrade.ts";
-import type { GroupBase } from "../replica/context.ts";
-import type { AuditNotes } from "../replica/audit-notes.ts";
-import type { Compaction } from "../history/compaction.ts";
-import type { PeerDisks } from "../members/peer-disks.ts";
-import type { MemberSpace } from "../space/member-space.ts";
-import type { PeerLinks } from "../members/peer-links.ts";
-import type { Replies } from "../replies/replies.ts";
-import type { Space } from "../space/space.ts";
 
 /** The minimum interval between empty batches. */
 const EMPTY_BATCH_MS = 100;
@@ -56,7 +56,24 @@ const OVERSIZED = failure(
 /** It only queries the compacted revision. */
 const NO_CHANGE: Operation = { kind: "compact", revision: 0 };
 
-interface Context extends Pick<GroupBase, "alarms" | "clock" | "consensus" | "group" | "groupRoster" | "log" | "options" | "random" | "roster" | "self" | "state" | "storage" | "time"> {
+interface Context
+  extends Pick<
+    GroupBase,
+    | "alarms"
+    | "clock"
+    | "consensus"
+    | "group"
+    | "groupRoster"
+    | "homeState"
+    | "log"
+    | "options"
+    | "random"
+    | "roster"
+    | "self"
+    | "state"
+    | "storage"
+    | "time"
+  > {
   readonly auditNotes: AuditNotes;
   readonly compaction: Compaction;
   readonly disks: Pick<PeerDisks, "clusterVersion" | "commonVersion" | "etcdUrlOf">;

@@ -15,9 +15,9 @@ import { IN_FLIGHT_SLOTS_MAX } from "../../../core/base/limits.ts";
 import { badRequest } from "../../../core/kv/arguments/invalid-reasons.ts";
 import { type Batch, type Command, type Operation, versionNeeded } from "../../../core/kv/command.ts";
 import { decodeBatch } from "../../../core/wire/commands/command-codec.ts";
-import type { GroupBase } from "../replica/context.ts";
 import type { PeerDisks } from "../members/peer-disks.ts";
 import type { PeerLinks } from "../members/peer-links.ts";
+import type { GroupBase } from "../replica/context.ts";
 
 interface Context extends Pick<GroupBase, "consensus" | "group" | "roster" | "self" | "state" | "storage"> {
   readonly disks: Pick<PeerDisks, "clusterVersion" | "commonVersion">;
@@ -25,10 +25,7 @@ interface Context extends Pick<GroupBase, "consensus" | "group" | "roster" | "se
 }
 
 /** The cluster version that this batch activates, if any. */
-export function raisedVersion(
-  context: Context,
-  commands: readonly Command[],
-): Pick<Batch, "clusterVersion"> {
+export function raisedVersion(context: Context, commands: readonly Command[]): Pick<Batch, "clusterVersion"> {
   const current = context.state.machine.clusterVersion;
   if (current === CLUSTER_LATEST) return {};
   let clusterVersion = usableVersion(context);

@@ -21,8 +21,15 @@ import { encodeBindings } from "../../../core/kv/exactly-once/bindings.ts";
 import { addsRow } from "../../../core/kv/operations/change-access.ts";
 import { reservesStop } from "../../../core/kv/stop-reservation.ts";
 import { encodeBatch } from "../../../core/wire/commands/command-codec.ts";
+import type { Compaction } from "../history/compaction.ts";
+import type { PeerDisks } from "../members/peer-disks.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
+import type { AuditNotes } from "../replica/audit-notes.ts";
 import type { Stamp } from "../replica/cluster-clock.ts";
-import type { Origin } from "../replies/replies.ts";
+import type { GroupBase } from "../replica/context.ts";
+import type { Origin, Replies } from "../replies/replies.ts";
+import type { MemberSpace } from "../space/member-space.ts";
+import type { Space } from "../space/space.ts";
 import { WriteRoom } from "../space/write-room.ts";
 import type { EncodedCommand } from "./encoded-command.ts";
 import { VoteSharing } from "./forwarded-writes.ts";
@@ -30,14 +37,6 @@ import { ProposalOrder } from "./proposal-order.ts";
 import { type Admitted, type Proposals, type ProposedBatch, totalExtraBytes } from "./proposals.ts";
 import { RewrittenValues } from "./rewritten-values.ts";
 import { notUpgraded, raisedVersion, unfinishableReason, usableVersion } from "./upgrade.ts";
-import type { GroupBase } from "../replica/context.ts";
-import type { AuditNotes } from "../replica/audit-notes.ts";
-import type { Compaction } from "../history/compaction.ts";
-import type { PeerDisks } from "../members/peer-disks.ts";
-import type { MemberSpace } from "../space/member-space.ts";
-import type { PeerLinks } from "../members/peer-links.ts";
-import type { Replies } from "../replies/replies.ts";
-import type { Space } from "../space/space.ts";
 
 export const NOT_READY = failure(
   "no_leader",
@@ -45,7 +44,27 @@ export const NOT_READY = failure(
   "the new leader is still applying its log; try again",
 );
 
-interface Context extends Pick<GroupBase, "alarms" | "clock" | "consensus" | "crypto" | "group" | "groupRoster" | "keys" | "log" | "options" | "random" | "roster" | "self" | "state" | "storage" | "time" | "transport"> {
+interface Context
+  extends Pick<
+    GroupBase,
+    | "alarms"
+    | "clock"
+    | "consensus"
+    | "crypto"
+    | "group"
+    | "groupRoster"
+    | "homeState"
+    | "keys"
+    | "log"
+    | "options"
+    | "random"
+    | "roster"
+    | "self"
+    | "state"
+    | "storage"
+    | "time"
+    | "transport"
+  > {
   readonly auditNotes: AuditNotes;
   readonly compaction: Compaction;
   readonly disks: Pick<PeerDisks, "clusterVersion" | "commonVersion" | "etcdUrlOf">;
