@@ -38,7 +38,9 @@ export class Acceptor {
   private readonly _outbox: Outbox;
   private readonly _ceiling: BallotCeiling;
   private readonly _progress: () => Progress;
+  /** Never decreases, even across restarts (I4). */
   private _promised: Ballot;
+  /** Never decreases, and never exceeds `_promised` (I6). */
   private _acceptedMax: Ballot;
 
   constructor(deps: AcceptorDeps, recovered: Pick<RecoveredLog, "promised" | "acceptedMax">) {

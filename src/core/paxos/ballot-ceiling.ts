@@ -6,7 +6,9 @@ import { ROUND_JUMP_MAX } from "../base/limits.ts";
  * Reject with an absurdly high round would use up the rounds for all nodes, so a ballot that jumps too far is ignored.
  */
 export class BallotCeiling {
+  /** Only grows, and is at least the acceptor's promise. A restart resets it to that promise. */
   private _highest: Ballot;
+  /** The last jump that was reported. */
   private _alarmed: Ballot | undefined;
 
   constructor(highest: Ballot) {

@@ -55,7 +55,7 @@ export interface AcceptMessage {
 }
 
 /**
- * Phase 2b: these slots are on the sender's disk at `ballot`. Since 0.10.0 a leader may send its own to the other voters.
+ * Phase 2b: these slots are on the sender's disk at `ballot`. A leader may send its own to the other voters.
  * That *shared vote* lists consecutive slots, starting at `progress.learned`.
  */
 export interface AcceptedMessage {
@@ -75,16 +75,13 @@ export interface Progress {
   readonly writeAgeMs: number;
   /** The epoch of the newest membership whose entry is below the learned watermark on the sender's disk. */
   readonly epoch: number;
-  /** The sender votes, but cannot lead until it has fetched a state. Not reported before 0.6.0. */
+  /** The sender votes, but cannot lead until it has fetched a state. */
   readonly lacksState?: true;
-  /** Absent if the sender is healthy. Releases before 0.7.0 do not report it. */
+  /** Absent if the sender is healthy. */
   readonly fitness?: Fitness;
 }
 
-/**
- * The round number of an *announcement*: an unacknowledged heartbeat that only carries the chosen watermark. Members
- * before 0.6.0 respond anyway, but those responses confirm nothing.
- */
+/** The round of an *announcement*: an unacknowledged heartbeat that only carries the chosen watermark. */
 export const NO_ROUND = 0;
 
 /** Heartbeats are never retransmitted. A round acknowledged by a quorum confirms pending reads. */
@@ -113,7 +110,7 @@ export interface HeartbeatMessage {
 export interface HeartbeatAckMessage {
   readonly kind: "heartbeat-ack";
   readonly ballot: Ballot;
-  /** The maximum heartbeat interval that the sender allows. Absent before 0.7.0; defaults to HEARTBEAT_MS. */
+  /** The maximum heartbeat interval that the sender allows. Defaults to HEARTBEAT_MS. */
   readonly periodMsMax?: number;
   readonly round: number;
   readonly digest: number;
@@ -142,7 +139,7 @@ export interface PreVoteReplyMessage {
 export interface FetchMessage {
   readonly kind: "fetch";
   readonly from: Slot;
-  /** Requests slots [start, end) instead, while earlier ones are in flight. A member before 0.5.0 ignores it. */
+  /** Requests slots [start, end) instead, while earlier ones are in flight. */
   readonly range?: { readonly start: Slot; readonly end: Slot };
 }
 
@@ -169,7 +166,7 @@ export interface HandOverMessage {
 export interface ReadIndexMessage {
   readonly kind: "read-index";
   readonly id: number;
-  /** The sender has promised nothing higher. Absent before 0.8.0, and if the sender may not vote. */
+  /** The sender has promised nothing higher. Absent if the sender may not vote. */
   readonly ballot?: Ballot;
 }
 

@@ -21,16 +21,21 @@ export const NO_EFFECTS: Effects = Object.freeze({
   notices: NOTHING,
 });
 
-/** Collects the effects of one step from all parts of the replica. */
+/** Collects the effects of one step from all parts of the replica. `take` resets all but `_lastSequence`. */
 export class Outbox {
+  /** Grows by one with each step that writes. Every process starts at 0, which numbers no batch. */
   private _lastSequence = 0;
+  /** While true, all fields below have their initial values. */
   private _isEmpty = true;
   private _writes: Write[] = [];
+  /** At most one of each per step. They follow `_writes` in the batch, in this order. */
   private _learned: Write | undefined;
   private _truncate: Write | undefined;
+  /** Whether the step writes more than those two, or has a message that waits for the disk. */
   private _isUrgent = false;
   private _messages: Broadcast[] = [];
   private _messagesAfterWrites: Envelope[] = [];
+  /** Consecutive slots, in ascending order (I14). */
   private _chosen: ChosenEntry[] = [];
   private _reads: ReadOutcome[] = [];
   private _proposed: Slot | undefined;

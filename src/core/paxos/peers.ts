@@ -9,7 +9,9 @@ interface Peer {
 
 /** The other members' progress, as reported in their messages. These watermarks are lower bounds. */
 export class Peers {
+  /** Sorted by id, one per node. A peer's watermarks only grow, until `retain` forgets it. */
   private _peers: readonly Peer[] = [];
+  /** Only grows. It rotates requests among the holders of a slot. */
   private _cursor = 0;
 
   /**

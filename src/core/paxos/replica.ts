@@ -105,10 +105,12 @@ export class Replica {
   private readonly _periodMsMax: number;
   /** The heartbeat interval announced in the leader's last message. */
   private _periodMs = HEARTBEAT_MS;
-  /** A node without a state votes, accepts and learns, but cannot become leader. */
+  /** Without a state, a node votes and learns, but cannot become leader until it installs a snapshot. */
   private _hasState = true;
   private _fitness: Fitness = "fit";
+  /** The time of the latest step. It never decreases. */
   private _nowMs: number;
+  /** Equals the configuration's between steps. A difference means that the voters may have changed. */
   private _entriesLearned: number;
 
   /** `recovered` is the log at startup. The caller is responsible for applying its learned slots. */

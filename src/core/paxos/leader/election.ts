@@ -49,11 +49,17 @@ export class Election {
    * might just be slow, so the minimum timeout applies.
    */
   private _startedMs: number | undefined;
+  /** The randomized timeout, including any backoff. Only `restart` draws it. */
   private _waitMs = 0;
+  /** No pre-vote starts before this time. A refused packet moves it to the present. */
   private _deadlineMs = 0;
+  /** Set from a failed ballot until a leader is heard or a ballot is won. */
   private _hasFailed = false;
+  /** May decrease: a heartbeat causes no promise, so an older leader's can still follow it. */
   private _leaderBallot: Ballot = BALLOT_ZERO;
+  /** Its grants are from the current voters. Every `restart` drops it, and so do a pause and giving way. */
   private _preVote: PreVote | undefined;
+  /** When this node last deferred to another. Successive values are GIVE_WAY_EVERY_TIMEOUTS or more apart. */
   private _gaveWayMs: number | undefined;
   /** An ineligible node waits one more timeout before it campaigns, so that an eligible node goes first. */
   isUnfit = false;

@@ -35,6 +35,7 @@ interface Contact {
 /** Tracks which members appear to be alive. Times are on the local monotonic clock. */
 export class FailureDetector {
   readonly timeoutMs: number;
+  /** Exactly the members heard from since `_sinceMs`, which is the time of the last reset. */
   private readonly _contacts = new Map<NodeId, Contact>();
   private _sinceMs: number;
 

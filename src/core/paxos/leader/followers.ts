@@ -11,6 +11,7 @@ import { FailureDetector } from "./failure-detector.ts";
  */
 export class Followers {
   private readonly _self: NodeId;
+  /** Per member, `learned` and `epoch` never decrease. The other values may be from a reordered message. */
   private readonly _progress = new Map<NodeId, Progress>();
   private readonly _detector: FailureDetector;
 

@@ -28,6 +28,7 @@ export type HandOverStep = "nothing" | "send" | "prepare-again";
  * Source: Ongaro 2014, 3.10.
  */
 export class HandOver {
+  /** Goes from `none` to `draining`, and then back or on to `sent`, which is final. */
   private _state: HandOverState = NONE;
 
   get isUnderWay(): boolean {
@@ -82,6 +83,7 @@ interface RequestToStand {
  * the previous leader.
  */
 export class TakeOver {
+  /** At most one request, which `take` returns at most once. A duplicate does not extend its deadline. */
   private _call: RequestToStand | undefined;
 
   onHandOver(ballot: Ballot, chosen: Slot, nowMs: number): void {

@@ -6,7 +6,7 @@
  * followers can tell when it is overdue.
  *
  * A response permits only one long interval. So a member that is silent or behind restores the short interval, and a
- * lossy path still gets many heartbeats within one timeout. Members before 0.7.0 allow no slowdown.
+ * lossy path still gets many heartbeats within one timeout.
  */
 import type { NodeId } from "../../base/ids.ts";
 import { HEARTBEAT_MS, HEARTBEAT_MS_MAX, HEARTBEATS_PER_LEASE } from "../../base/limits.ts";
@@ -23,6 +23,7 @@ export class HeartbeatPace {
   private readonly _periodMsMax: number;
   /** The maximum interval that each member has allowed since the last round. */
   private readonly _allowedMs = new Map<NodeId, number>();
+  /** At least HEARTBEAT_MS. Longer only if this leader and every member allowed it before the last round. */
   private _periodMs = HEARTBEAT_MS;
 
   /** `periodMsMax` is the limit derived from the leader's own timeout. */

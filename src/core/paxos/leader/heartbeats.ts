@@ -17,8 +17,11 @@ interface Challenge {
 export class Heartbeats {
   private readonly _self: NodeId;
   private readonly _quorum: QuorumSystem;
+  /** Indexed like the voters. Each only grows, and never exceeds `_round`. */
   private readonly _ackedRounds: number[];
+  /** Only grows, so no two rounds of a ballot have the same number (I29). */
   private _round: number;
+  /** Set by the first rejection and never cleared. Its ballot and its set of voters only grow. */
   private _challenge: Challenge | undefined;
 
   /** `lastRound` is the last round previously sent at this ballot. Late responses to it cannot confirm new rounds. */

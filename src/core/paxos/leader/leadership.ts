@@ -62,7 +62,9 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   private readonly _lease: LeaderLease;
   private readonly _followers: Followers;
   private readonly _change: MembershipChange;
+  /** The configuration's count at the start. Once that has changed, the proposer replaces this object. */
   private readonly _entriesLearned: number;
+  /** The time of the latest step. It never decreases, and the times below never exceed it. */
   private _nowMs: number;
   /** When the last heartbeat of each kind was sent. */
   private _announcementMs = Number.NEGATIVE_INFINITY;
@@ -70,6 +72,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   /** Time of the last proposal, and the number of back-to-back proposals. */
   private _proposedMs = Number.NEGATIVE_INFINITY;
   private _slotsInRow = 0;
+  /** Set once, after the first entry of this leadership is chosen. */
   private _isServingNoticed = false;
 
   constructor(ballot: Ballot, deps: LeadershipDeps, start: LeadershipStart) {

@@ -9,6 +9,7 @@
  *
  * Source: Gray and Cheriton 1989, "Leases"; Chandra, Griesemer, Redstone 2007, "Paxos Made Live", 5.2.
  */
+import { assert } from "../../base/assert.ts";
 import { BALLOT_ZERO, type Ballot, type NodeId } from "../../base/ids.ts";
 import { LEASE_MS_MAX } from "../../base/limits.ts";
 import type { QuorumSystem } from "../membership/quorum.ts";
@@ -39,6 +40,7 @@ interface Grant {
  */
 export class LeaseGrants {
   private readonly _startedUntilMs: number;
+  /** The latest grant to each leader. Expired ones stay, and bind nobody. */
   private readonly _grants = new Map<NodeId, Grant>();
   /** The cluster's lease duration as of the last applied slot; 0 if leases are disabled. */
   settingMs = 0;
@@ -81,10 +83,12 @@ interface Round {
 export class LeaderLease {
   private readonly _self: NodeId;
   private readonly _quorum: QuorumSystem;
-  /** In ascending order. All requested a lease of `_leaseMs`. */
+  /** At most ROUNDS_MAX rounds that no quorum has granted yet, ascending. All requested `_leaseMs`. */
   private _rounds: Round[] = [];
   private _leaseMs = 0;
+  /** The highest round that each voter has granted. */
   private readonly _granted = new Map<NodeId, number>();
+  /** Only grows while `_leaseMs` stays the same. A new duration resets it and `_rounds`. */
   private _untilMs = Number.NEGATIVE_INFINITY;
 
   constructor(self: NodeId, quorum: QuorumSystem) {
@@ -104,6 +108,7 @@ export class LeaderLease {
       this._untilMs = Number.NEGATIVE_INFINITY;
     }
     if (leaseMs === 0) return;
+    assert(round > (this._rounds.at(-1)?.round ?? 0), "I26: leases are requested in ascending rounds");
     this._rounds.push({ round, sentMs: nowMs });
     if (this._rounds.length > ROUNDS_MAX) this._rounds.shift();
     this._settle();

@@ -1,3 +1,4 @@
+import { assert } from "../../base/assert.ts";
 import type { NodeId } from "../../base/ids.ts";
 import { IN_FLIGHT_SLOTS_MAX } from "../../base/limits.ts";
 import type { Log } from "../log/log.ts";
@@ -48,6 +49,7 @@ export interface MembershipChangeLeader {
  */
 export class MembershipChange {
   private readonly _deps: ChangeOverDeps;
+  /** Goes from `none` to `draining`, and then back or on to `proposed`, which is final. */
   private _state: ChangeState = NONE;
 
   constructor(deps: ChangeOverDeps) {
@@ -59,6 +61,7 @@ export class MembershipChange {
   }
 
   begin(next: Membership, nowMs: number): void {
+    assert(!this.isUnderWay, "I12: a change begins only while no other is under way");
     this._state = { kind: "draining", next, untilMs: nowMs + DRAIN_MS };
   }
 

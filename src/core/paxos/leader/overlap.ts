@@ -12,6 +12,7 @@ const RISE = 1 / 16;
 
 /** Decides whether reads begin a round trip while others are in progress. */
 export class Overlap {
+  /** The estimated round-trip time. It never exceeds the latest sample. */
   private _tripMs = 0;
 
   onTripEnded(tookMs: number): void {

@@ -48,12 +48,15 @@ export class PhaseOne {
   private readonly _self: NodeId;
   private readonly _quorum: QuorumSystem;
   private readonly _ownSequence: number;
+  /** One per voter other than this node. `from <= next`, both only grow, and a complete one is final. */
   private readonly _collected = new Map<NodeId, Collected>();
+  /** Per slot, a report is replaced only by a higher ballot or a chosen value, and a chosen one never. */
   private readonly _best = new Map<Slot, BestReport>();
-  /** The voters that have promised, and the subset whose reports are complete. */
+  /** These three sets only grow. `_complete`, the voters that have sent every page, is within `_promised`. */
   private _promised: VoterSet = 0;
   private _complete: VoterSet = 0;
   private _rejectedBy: VoterSet = 0;
+  /** Only grows. No other voter in `_complete` holds an entry at or above it. */
   private _end: Slot;
 
   constructor(options: PhaseOneOptions) {

@@ -49,17 +49,27 @@ export interface PhaseTwoDeps {
 /**
  * Pipelined phase 2 for one ballot: recovered values first, then one entry of this ballot, then client batches. Votes
  * for a slot decide nothing until all slots below it are chosen. Source: Lamport 2001, "Paxos Made Simple", 2.2 and 3.
+ *
+ * Invariants:
+ * 1. `_open` holds at most IN_FLIGHT_SLOTS_MAX consecutive slots (I40), ascending and ending at `_next`.
+ *    After `settle`, it starts at the learned watermark, or is empty and `_next` equals that watermark.
+ * 2. `_openBytes` is the size of the values in `_open`.
+ * 3. `_next` only grows, so no slot is proposed twice (I5).
+ * 4. `_announced` and `_sharedEnd` only grow. `_announced <= log.learned`, and `_sharedEnd <= _next`.
  */
 export class PhaseTwo {
   readonly ballot: Ballot;
   private readonly _deps: PhaseTwoDeps;
   private readonly _open = new Map<Slot, Proposal>();
+  /** Consecutive slots. Those before `_recoveredIndex` are proposed or learned. Emptied for `_ownEntry`. */
   private _recovered: readonly RecoveredSlot[];
   private _recoveredIndex = 0;
   private readonly _isWhole: boolean;
   private _openBytes = 0;
   private _next: Slot;
+  /** The write batch of the latest proposal, or 0 before the first. It never decreases. */
   private _lastSequence = 0;
+  /** Only moves forward, from `unproposed` through `proposed` to `chosen`. */
   private _ownEntry: OwnEntry = { kind: "unproposed" };
   /** A membership entry was proposed. Nothing may follow it at this ballot without another phase 1 (I10). */
   private _isBarred = false;
@@ -131,6 +141,7 @@ export class PhaseTwo {
   }
 
   onAnnounced(): void {
+    assert(this._announced <= this._deps.log.learned, "I15: an announced watermark never decreases");
     this._announced = this._deps.log.learned;
   }
 
@@ -147,6 +158,7 @@ export class PhaseTwo {
     assert(slot < log.learned + IN_FLIGHT_SLOTS_MAX, "I40: the slots in flight are bounded");
     assert(slot >= log.learned, "I5: nothing is proposed in a slot known to be chosen");
     assert(!this._isBarred, "I10: nothing is proposed above an unapplied membership entry");
+    assert(!this._open.has(slot), "I5: a ballot proposes each slot once");
     this._isBarred = value.kind === "membership";
     if (this._isFounding) this._isBarred = true;
     this._next = offsetSlot(slot, 1);
@@ -184,6 +196,7 @@ export class PhaseTwo {
       if (isWanted && slot >= end) end = offsetSlot(slot, 1);
     }
     if (end === this.visible) return;
+    assert(end > this._sharedEnd && end <= this._next, "I54: votes are shared in order, for proposed slots");
     this._sharedEnd = end;
     const slots = Array.from({ length: end - log.learned }, (_, index) => offsetSlot(log.learned, index));
     const others = quorum.voters.filter((voter) => voter !== self);
@@ -246,6 +259,7 @@ export class PhaseTwo {
   private _close(slot: Slot, proposal: Proposal): void {
     this._open.delete(slot);
     this._openBytes -= proposal.value.bytes.length;
+    assert(this._open.size > 0 || this._openBytes === 0, "I40: only open proposals count as in flight");
   }
 
   private _proposeRecovered(nowMs: number): void {

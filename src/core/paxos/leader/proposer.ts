@@ -39,8 +39,9 @@ export interface ProposerDeps extends Omit<LeadershipDeps, "others" | "quorum"> 
  */
 export class Proposer {
   private readonly _deps: ProposerDeps;
+  /** Unless idle, its ballot is the acceptor's promise between steps. Promising another node ends it. */
   private _state: ProposerState = IDLE;
-  /** The `entriesLearned` of the configuration that the state above is based on. */
+  /** The configuration's `entriesLearned` that `_state` is based on. The two are equal after `settle`. */
   private _entriesLearned: number;
 
   constructor(deps: ProposerDeps) {
@@ -202,6 +203,7 @@ export class Proposer {
     const { acceptor, configuration, election, log, self } = this._deps;
     const { quorum } = configuration;
     const { ownSequence } = before;
+    assert(acceptor.promised === this.ballot, "I9: phase 1 is repeated at the unchanged ballot");
     const phaseOne = new PhaseOne({
       ballot: acceptor.promised,
       self,

@@ -48,8 +48,9 @@ export interface LeaderPosition {
 export class ReadIndex {
   private readonly _self: NodeId;
   private readonly _outbox: Outbox;
+  /** Reads without a round, in order of arrival. An unanswered read is here or in exactly one round. */
   private _waiting: Reader[] = [];
-  /** Oldest first. */
+  /** In ascending order. Each was sent after all of its reads had arrived (I29). */
   private readonly _rounds: ReadRound[] = [];
   private readonly _overlap = new Overlap();
 
@@ -80,7 +81,8 @@ export class ReadIndex {
     if (!this._overlap.allows(this._rounds, nowMs)) return;
     // The readers must still count as waiting in `startRound`. Otherwise the leader would announce its idle interval.
     const round = position.startRound();
-    assert(round > 0, "I29: a read waits for a round sent after it arrived");
+    const previous = this._rounds.at(-1)?.round ?? 0;
+    assert(round > previous, "I29: a read waits for a round sent after it arrived");
     this._rounds.push({ round, index: position.visible, sentMs: nowMs, readers: this._waiting.splice(0) });
     // A single voter forms a quorum.
     this._answerConfirmed(position, nowMs);

@@ -1,3 +1,4 @@
+import { assert } from "../../base/assert.ts";
 import { type Ballot, NOBODY, type NodeId, type Slot } from "../../base/ids.ts";
 import { ELECTION_TIMEOUT_MS_MIN } from "../../base/limits.ts";
 import type { Outbox } from "../outbox.ts";
@@ -30,14 +31,16 @@ interface Question {
 export class RemoteRead {
   private readonly _outbox: Outbox;
   private readonly _attemptMs: number;
+  /** Only grows, so a reply matches at most one request (I29). */
   private _nextId: number;
+  /** Reads that arrived after the last request. An unanswered read is here or in exactly one request. */
   private readonly _waiting: number[] = [];
-  /** Oldest first. */
+  /** In ascending order of id. The oldest always has reads. */
   private readonly _questions: Question[] = [];
   private readonly _overlap = new Overlap();
   /** The leader's latest response time, if it exceeded the retry interval. */
   private _slowMs: number | undefined;
-  /** The latest request that timed out. */
+  /** The latest request that timed out, or -1. It is below the id of every open request. */
   private _expiredId = -1;
 
   /** `firstId` is random, so that late responses from before a restart match no request. */
@@ -104,6 +107,7 @@ export class RemoteRead {
   }
 
   private _send({ leader, ballot, nowMs }: Asking): void {
+    assert(this._waiting.length > 0 || this._questions.length > 0, "a read index request serves some read");
     const id = this._nextId++;
     this._questions.push({ id, leader, sentMs: nowMs, readers: this._waiting.splice(0) });
     this._outbox.send(leader, { kind: "read-index", id, ballot });

@@ -28,6 +28,7 @@ export interface RepairDeps {
 export class Repair {
   private readonly _ballot: Ballot;
   private readonly _deps: RepairDeps;
+  /** The answers since the last retry, which starts anew. This node's own promise never counts in it. */
   private _reports: PhaseOne | undefined;
   private _retryMs: number;
 

@@ -1,3 +1,4 @@
+import { assert } from "../../base/assert.ts";
 import { TICK_MS } from "../../base/limits.ts";
 
 interface Outstanding {
@@ -15,12 +16,14 @@ const WATCH_MS = 2 * TICK_MS;
  * detected before the write completes.
  */
 export class WriteAge {
+  /** The urgent batches that are not durable yet, in ascending order. */
   private readonly _outstanding: Outstanding[] = [];
   /** The slowest recent write; 0 until a write has taken measurable time. */
   private _longestMs = 0;
   private _longestEndedMs = 0;
 
   onWrites(sequence: number, nowMs: number): void {
+    assert(sequence > (this._outstanding.at(-1)?.sequence ?? 0), "write batches are issued in order");
     this._outstanding.push({ sequence, startedMs: nowMs });
   }
 

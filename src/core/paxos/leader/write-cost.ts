@@ -55,7 +55,7 @@ export interface Measured {
   readonly reports: ReadonlyMap<NodeId, CostReport>;
 }
 
-/** Undefined unless a quorum has reported. A member before 0.8.0 reports nothing. */
+/** Undefined unless a quorum has reported. */
 export function writeCostUnder(voter: NodeId, measured: Measured): WriteCost | undefined {
   const { voters, reports } = measured;
   const own = reports.get(voter);

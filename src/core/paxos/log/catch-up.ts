@@ -56,6 +56,7 @@ export interface CatchUpDeps {
  */
 export class CatchUp {
   private readonly _deps: CatchUpDeps;
+  /** Waits for at most one member at a time. Pages from the others are still learned. */
   private _state: CatchUpState = IDLE;
   /** The learned watermark at the last tick, while values are missing. No fetch is needed while it advances. */
   private _stalledAt: Slot | undefined;
@@ -64,9 +65,9 @@ export class CatchUp {
   private _unserved: Slot | undefined;
   /** Number of consecutive unanswered requests. */
   private _unanswered = 0;
-  /** Members that were speculatively queried for a slot. */
+  /** Members that were speculatively queried for a slot, each once. Another slot starts a new list. */
   private _tried: { readonly wanted: Slot; readonly members: NodeId[] } | undefined;
-  /** Missing slots that all members appear to have truncated. */
+  /** Slots that all members appear to have truncated. Adding one drops those no longer missing. */
   private _unavailable: readonly Slot[] = [];
 
   /** Set while this node cannot store entries. It then requests only empty pages, to see if it needs a snapshot. */
@@ -135,7 +136,7 @@ export class CatchUp {
     const isHelpful = this._take(message);
     const state = this._state;
     if (state.kind === "idle" || state.peer !== from) return;
-    // A member before 0.5.0 answers with the page at the watermark, and each such page begins a new window.
+    // A helpful page without a range is a late answer to a single request, and begins a new window.
     const isOfWindow = message.end !== undefined || !isHelpful;
     if (state.kind === "streaming" && isOfWindow && message.values.length > 0) {
       state.window.add(message, nowMs);

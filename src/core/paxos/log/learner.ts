@@ -41,12 +41,15 @@ export class Learner {
   private readonly _configuration: Configuration;
   private readonly _chain: ChainDigest;
   private readonly _ring = new DigestRing();
+  /** Covers exactly the slots below the learned watermark, so the two always change together (I2). */
   private _digest: number;
+  /** The highest ballot that has announced a watermark to this process. */
   private _leaderBallot: Ballot = BALLOT_ZERO;
+  /** The highest watermark of `_leaderBallot`. A new ballot replaces it, even with a lower one (I31). */
   private _leaderChosen: Slot;
-  /** The furthest vote of `_leaderBallot`. */
+  /** The furthest vote of `_leaderBallot`. A new ballot clears it (I54). */
   private _leaderVote: SharedVote | undefined;
-  /** Bytes that were read from disk and learned since the last tick. */
+  /** Bytes that were read from disk and learned since the last tick. At most one entry above the limit. */
   private _readBytes = 0;
 
   constructor(deps: LearnerDeps, digest: number) {

@@ -24,8 +24,9 @@ interface Mark {
  */
 export class LogTail {
   private readonly _bounds: LogTailBounds;
-  /** Sorted by slot. Once an earlier mark has been dropped, the first mark is where the byte limit puts the start of the tail. */
+  /** Never empty, and sorted by slot. */
   private _marks: Mark[];
+  /** Set for good once a mark is dropped. The first mark is then where the byte limit starts the tail. */
   private _isFull = false;
 
   constructor(bounds: LogTailBounds, learned: Slot) {

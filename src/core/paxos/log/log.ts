@@ -27,6 +27,13 @@ interface EntryInMemory {
  * Non-durable entries, a short tail below the watermark and up to one window above it are cached in memory. All other
  * entries come through the reader. A slot is damaged when this node accepted a value there and its record is lost. It
  * is never mistaken for an empty slot (I32).
+ *
+ * Invariants:
+ * 1. `_firstKept <= _heldFrom <= _learned <= _end`, and none of them ever decreases.
+ * 2. `_held` and `_damaged` are disjoint, and have only slots in [firstKept, end).
+ * 3. An entry stays in `_held` until its batch is durable, unless it is replaced or falls below `_firstKept`.
+ * 4. `_heldBytes` is the size of `_held`, and `_aheadBytes` the part of it at or above `_learned`.
+ * 5. `_durableSequence` and `_learnedBytes` start at 0 in every process, and only grow.
  */
 export class Log {
   readonly windowSlots: number;
@@ -161,6 +168,7 @@ export class Log {
     this._damaged.delete(entry.slot);
     this._hold(entry, sequence);
     if (entry.slot >= this._end) this._end = (entry.slot + 1) as Slot;
+    this._assertInvariants();
   }
 
   /** Advances the watermark by one slot, which must be chosen and stored locally. */
@@ -171,6 +179,7 @@ export class Log {
     this._learned = (this._learned + 1) as Slot;
     if (this._learned > this._end) this._end = this._learned;
     this._evict();
+    this._assertInvariants();
   }
 
   onDurable(sequence: number): void {
@@ -183,6 +192,7 @@ export class Log {
       for (const slot of this._held.keys()) if (slot > this._learned) this._dropDurable(slot);
     }
     this._evict();
+    this._assertInvariants();
   }
 
   truncate(below: Slot): void {
@@ -193,6 +203,7 @@ export class Log {
     this._healing = this._healing.filter((slot) => slot >= below);
     this._firstKept = below;
     if (this._heldFrom < below) this._heldFrom = below;
+    this._assertInvariants();
   }
 
   /** Call after installing a state that covers all slots below `watermark`. Later entries are unchanged. */
@@ -205,6 +216,14 @@ export class Log {
     if (this._learned < watermark) this._learned = watermark;
     if (this._end < watermark) this._end = watermark;
     if (this._heldFrom < watermark) this._heldFrom = watermark;
+    this._assertInvariants();
+  }
+
+  private _assertInvariants(): void {
+    assert(this._firstKept <= this._heldFrom, "I16: the cached tail starts within the log");
+    assert(this._heldFrom <= this._learned, "only learned slots leave the cached tail");
+    assert(this._learned <= this._end, "I16: learned <= end");
+    assert(this._aheadBytes >= 0 && this._aheadBytes <= this._heldBytes, "I39: cached bytes add up");
   }
 
   private _hold(entry: LogEntry, sequence: number): void {

@@ -22,9 +22,11 @@ interface PageRequest extends Range {
  * quickly. It holds at most one page for each range, which bounds its memory.
  */
 export class PageWindow {
-  /** The requested ranges, which are contiguous. */
+  /** The requested ranges, which are non-empty, ascending and contiguous. */
   private _asked: PageRequest[] = [];
+  /** At least PAGES_MIN. `_asked` may be longer for a while after this has decreased. */
   private _pages = PAGES_MIN;
+  /** From 1 to PAGE_SLOTS_MAX. */
   private _rangeSlots = 1;
   private readonly _timeoutMs: number;
 

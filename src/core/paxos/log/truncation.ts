@@ -1,3 +1,4 @@
+import { assert } from "../../base/assert.ts";
 import { type Slot, slot } from "../../base/ids.ts";
 import type { Outbox } from "../outbox.ts";
 import type { Log } from "./log.ts";
@@ -18,12 +19,14 @@ export class Truncation {
   private readonly _outbox: Outbox;
   private readonly _bounds: LogTailBounds;
   private readonly _tail: LogTail;
+  /** Only grows. No slot at or above it is truncated (I17). */
   private _stateDurable: Slot = slot(1);
+  /** Only grows, so a member that joins later may be below it. It is 1 until progress is known. */
   private _everywhere: Slot = slot(1);
   /** The first slot retained for a snapshot that is in use; infinity if there is none. */
   private _keptFrom = Number.POSITIVE_INFINITY;
   private _isCheap = false;
-  /** Slots below this one need not be kept for other members. */
+  /** Slots below this one need not be kept for other members. It only grows. */
   private _unwanted = 0;
   /** The log's `learnedBytes` at the last truncation. */
   private _truncatedAtBytes = 0;
@@ -79,6 +82,8 @@ export class Truncation {
     const worthIt = isLarge || limit >= firstKept + step ? limit : unwanted;
     const below = Math.min(worthIt, firstKept + STEP_SLOTS_MAX);
     if (below <= firstKept) return;
+    assert(below <= this._stateDurable, "I17: only slots that the durable state holds are truncated");
+    assert(below <= this._keptFrom, "the log after a snapshot in use is kept");
     this._truncatedAtBytes = learnedBytes;
     this._log.truncate(slot(below));
     this._outbox.writeTruncate(slot(below));

@@ -17,6 +17,13 @@ export interface ConfigurationDeps {
 /**
  * The membership in effect at the learned watermark, and its quorums. A membership chosen in one slot applies to later
  * slots (I11), so every slot has exactly one. Only learned entries and installed snapshots change it.
+ *
+ * Invariants:
+ * 1. The epoch only grows. `_quorum`, `_others` and `_sequence` change together with `_governing`.
+ * 2. `_settled` only grows, and is the epoch or the one before it (I12).
+ *    `_departing` is empty once the epoch is settled.
+ * 3. `_isFounded` is never cleared. Until it is set, `_quorum` requires every voter (I45).
+ * 4. `_entriesLearned` grows whenever `_quorum` is replaced.
  */
 export class Configuration {
   private readonly _deps: ConfigurationDeps;
@@ -115,6 +122,7 @@ export class Configuration {
     // that one was proposed.
     this._departing = [];
     this.onSettled(membership.epoch - 1);
+    assert(this._settled === this.epoch - 1, "I12: only the newest membership is unsettled");
   }
 
   /**
@@ -137,6 +145,7 @@ export class Configuration {
     this._govern({ since: offsetSlot(at, 1), membership });
     this._departing = othersIn(before, self).filter((node) => memberOf(membership, node) === undefined);
     this.onSettled(before.epoch);
+    assert(this._settled === this.epoch - 1, "I12: only the newest membership is unsettled");
   }
 
   /**
@@ -153,6 +162,7 @@ export class Configuration {
   private _govern(governing: GoverningMembership): void {
     const { outbox, self } = this._deps;
     const { membership } = governing;
+    assert(membership.epoch > this.epoch, "I11: the epoch only grows");
     this._isFounded = true;
     this._governing = governing;
     this._quorum = new QuorumSystem(membership);

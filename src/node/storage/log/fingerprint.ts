@@ -15,6 +15,7 @@ const TWO_TO_32 = 2 ** 32;
  * never written from one whose rows were lost.
  */
 export class Fingerprint {
+  /** The marks added less those removed. `high` and `low` are unsigned 32-bit integers. */
   count = 0;
   high = 0;
   low = 0;

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { assert } from "../../../core/base/assert.ts";
 import type { Disk, EnvironmentOptions, SectorFile } from "../disk.ts";
 import type { RowOperation } from "../format/record.ts";
 import {
@@ -15,6 +16,7 @@ export const JOURNAL_FILE = "journal";
 export class JournalFile {
   readonly #format: JournalFormat;
   readonly #file: SectorFile;
+  /** Holds the commit in progress, and must not change until its `done` runs. */
   readonly #memory: Uint8Array;
 
   /** Durably resets the journal in `path`. Throws file system errors. */
@@ -31,6 +33,7 @@ export class JournalFile {
 
   /** Writes one commit at a time. `done` runs when it is durable, or has failed. */
   write(position: number, operations: readonly RowOperation[], done: (error?: Error) => void): void {
+    assert(position % BLOCK_SECTORS === 0, "I8: a commit shares no block with an earlier one");
     const { ringSectors } = this.#format;
     const count = encodeCommit(this.#format, position, operations, this.#memory);
     const place = position % ringSectors;

@@ -1,3 +1,4 @@
+import { assert } from "../../../core/base/assert.ts";
 import type { Timer } from "../../../core/base/seams.ts";
 import { detached, type StorageDeps } from "../deps.ts";
 import type { Environment } from "../disk.ts";
@@ -33,9 +34,16 @@ export interface JournaledLogParts extends Omit<StorageDeps, "disk"> {
  * LMDB. A checkpoint later moves many commits into LMDB at once, together with the position of the first one that it
  * lacks. The ring is overwritten only below that position, so LMDB and the ring together always hold every acknowledged
  * commit. A large commit goes to LMDB directly, as the end of a checkpoint. Any failed write terminates the process.
+ *
+ * Invariants:
+ * 1. `#saved <= #end <= #saved + ringSectors`. Both only grow, by whole blocks.
+ * 2. `#recent` holds the rows of the commits in [saved, end).
+ * 3. Between checkpoints, `#gained.sectors` is `#end - #saved`.
+ * 4. `#timer` is set only while `#checkpoints` is 0.
  */
 export class JournaledLog {
   readonly #parts: JournaledLogParts;
+  /** Replaced only between checkpoints, by one with the same rows. */
   #environment: LogEnvironment;
   readonly #recent: RecentRows;
   readonly #entries: TableEnd;
@@ -45,8 +53,11 @@ export class JournaledLog {
   #saved = FIRST_POSITION;
   /** Journal appends since the last checkpoint started. */
   #gained = { sectors: 0, rows: 0 };
+  /** Deletions for the next checkpoint. They are in neither the journal nor `#recent`. */
   #garbage: RowOperation[] = [];
+  /** Checkpoints that are queued or running. At most one runs. */
   #checkpoints = 0;
+  /** The end of the queue of checkpoints and exchanges. */
   #lastCheckpoint: Promise<void> = Promise.resolve();
   #timer: Timer | undefined;
   /** Receives each checkpoint's rows once they are durable. */
@@ -77,16 +88,20 @@ export class JournaledLog {
   append(operations: readonly RowOperation[], done: () => void): void {
     const sectors = commitSectors(operations);
     const { sizes, onPath } = this.#parts;
-    const isLarge = sectors > sizes.commitSectorsMax;
-    if (isLarge || this.#end + sectors > this.#saved + sizes.ringSectors) {
+    const { commitSectorsMax, ringSectors } = sizes;
+    const position = this.#end;
+    const isLarge = sectors > commitSectorsMax;
+    if (isLarge || position + sectors > this.#saved + ringSectors) {
       onPath?.(isLarge ? "commit-too-large" : "journal-full");
       void detached(this.#parts, this.checkpoint(operations).then(done));
       return;
     }
     onPath?.("journal-commit");
-    this.#parts.journal.write(this.#end, operations, (error) => {
+    this.#parts.journal.write(position, operations, (error) => {
       if (error !== undefined) failStop("log", this.#parts.fatal, error);
+      assert(this.#end === position, "the journal takes one commit at a time");
       this.#end += sectors;
+      assert(this.#end <= this.#saved + ringSectors, "I8: only checkpointed commits are overwritten");
       this.#recent.add(operations);
       this.#gained.sectors += sectors;
       this.#gained.rows += operations.length;
@@ -166,6 +181,8 @@ export class JournaledLog {
   async #save(operations: readonly RowOperation[]): Promise<void> {
     this.#parts.onPath?.("checkpoint");
     const end = this.#end;
+    assert(this.#checkpoints > 0 && this.#timer === undefined, "a checkpoint is counted, and has no timer");
+    assert(end - this.#saved === this.#gained.sectors, "a checkpoint continues where the last one ended");
     const rows = this.#recent.seal().concat(this.#garbage);
     if (end !== this.#saved) rows.push(journalOperation(this.#parts.crypto, end));
     this.#garbage = [];
@@ -179,6 +196,7 @@ export class JournaledLog {
     );
     this.onSaved?.(saved);
     this.#recent.forgetSealed();
+    assert(this.#saved <= end && end <= this.#end, "I8: checkpoints complete in order");
     this.#saved = end;
     this.#checkpoints--;
     this.#planCheckpoint();

@@ -30,7 +30,16 @@ export interface LogGroupParts {
   readonly fatal: Fatal;
 }
 
-/** One group's log. Converts writes to rows, and caches the metadata needed to overwrite and verify them. */
+/**
+ * One group's log. Converts writes to rows, and caches the metadata needed to overwrite and verify them.
+ *
+ * Invariants:
+ * 1. `#summary`, `#held`, `#fingerprint` and `#damaged` include the commit in progress. `#durableFirstKept`,
+ *    `#durableLearned` and `#unreadable` follow them in `onDurable`.
+ * 2. `sweptBelow <= #garbageFrom <= #durableFirstKept <= #summary.firstKept`, and all four only grow.
+ * 3. `#held` has only slots in [learned, end). `#fingerprint` matches it unless a slot there is damaged.
+ * 4. `#damaged` is a subset of `#unreadable`, and gains no slot after startup.
+ */
 export class LogGroup implements LogReader {
   readonly recovered: RecoveredLog;
   readonly #parts: LogGroupParts;
@@ -44,7 +53,7 @@ export class LogGroup implements LogReader {
   readonly #damaged: SlotSet;
   /** The damaged slots as of the last durable commit. Readers use these. */
   #unreadable: SlotSet;
-  /** The slots written by the commit in progress. */
+  /** The slots that the commit in progress has put in `#held`. Empty between commits. */
   readonly #unwritten = new Set<Slot>();
   #durableFirstKept: Slot;
   #durableLearned: Slot;
@@ -79,6 +88,7 @@ export class LogGroup implements LogReader {
       if (write.kind === "entry") this.#summary.assertAccepted(write.entry);
     }
     this.#summary.assertMembership();
+    this.#summary.assertOrder();
     this.#settleFingerprint();
     const body = encodeSummary({ summary: this.#summary, fingerprint: this.#fingerprint });
     const value = makeRecord(this.#parts.crypto, RECORD_TYPE.logSummary, this.#key, body);
@@ -106,6 +116,8 @@ export class LogGroup implements LogReader {
   }
 
   onDurable(): void {
+    assert(this.#durableFirstKept <= this.#summary.firstKept, "I16: the first kept slot never decreases");
+    assert(this.#durableLearned <= this.#summary.learned, "I15: the durable watermark never decreases");
     this.#durableFirstKept = this.#summary.firstKept;
     this.#durableLearned = this.#summary.learned;
     this.#unwritten.clear();

@@ -3,9 +3,10 @@ import { BALLOT_ZERO, type Ballot, offsetSlot, type Slot, slot } from "../../../
 import type { LogEntry } from "../../../core/paxos/log/log-reader.ts";
 import type { GoverningMembership } from "../../../core/paxos/membership/membership.ts";
 
-/** A group's log watermarks, updated by every batch. They never decrease. */
+/** A group's watermarks, updated by every batch. They never decrease, and `firstKept <= learned <= end`. */
 export class LogSummary {
   promised: Ballot = BALLOT_ZERO;
+  /** The highest ballot of any entry ever written. At most `promised` at the end of a batch (I6). */
   acceptedMax: Ballot = BALLOT_ZERO;
   firstKept: Slot = slot(1);
   /** Exclusive: every slot in [firstKept, learned) holds the chosen value. */
@@ -65,6 +66,11 @@ export class LogSummary {
       `I11: a membership since ${since} would follow one since ${known?.since}`,
     );
     this.membership = { since, membership };
+  }
+
+  /** Call at the end of each batch. The next startup would refuse a summary that fails this check. */
+  assertOrder(): void {
+    assert(this.firstKept <= this.learned && this.learned <= this.end, "I16: first kept <= learned <= end");
   }
 
   /** Call at the end of each batch. A membership is in effect only once its entry is known to be chosen (I11). */

@@ -16,7 +16,7 @@ export class RecentRows implements RowReader {
   readonly #environment: RowReader;
   /** The last operation on each row, sorted by key. */
   #tables = new Map<string, RowOperation[]>();
-  /** The older operations being committed to the environment. */
+  /** The older operations being committed to the environment. They are final; `#tables` overrides them. */
   #sealed: RecentRows | undefined;
 
   constructor(environment: RowReader) {
