@@ -15,7 +15,7 @@ const TWO_TO_32 = 2 ** 32;
  * never written from one whose rows were lost.
  */
 export class Fingerprint {
-  /** The marks added less those removed. `high` and `low` are unsigned 32-bit integers. */
+  /** The marks added less those removed, but at least 0. `high` and `low` are unsigned 32-bit integers. */
   count = 0;
   high = 0;
   low = 0;
@@ -26,7 +26,8 @@ export class Fingerprint {
   }
 
   remove(mark: EntryMark): void {
-    this.count--;
+    // A summary that lost a write counts too few. The hash keeps differing until the damaged slots are repaired.
+    this.count = Math.max(0, this.count - 1);
     this.#toggle(mark);
   }
 
