@@ -133,10 +133,6 @@ export class StepText {
         return `★ steps down ${ballot}: ${fieldText(notice, "reason")}`;
       case "following":
         return `★ follows ${this.#nameOf(fieldText(notice, "leader"))} ${ballot}`;
-      case "steps-aside":
-        return `★ ${fieldText(notice, "fitness")} disk ${ballot}, transfers leadership to ${this.#nameOf(fieldText(notice, "target"))}`;
-      case "slow-disk":
-        return `★ slow disk ${ballot}, transfers leadership to ${this.#nameOf(fieldText(notice, "target"))}`;
       case "probe":
         return `probe ${this.#nameOf(fieldText(notice, "leader"))}`;
       case "alarm":
