@@ -134,6 +134,21 @@ t.test("a change succeeds although two nodes in turn gave it a deadline too far 
   client.close();
 });
 
+t.test("a node without a leader does not move the client's cluster time to its wall clock", async (t) => {
+  const { world, nodes } = threeNodes();
+  const client = world.client();
+  await world.resolve(client.put("a", "1"));
+  const { timeMs } = world;
+  Object.assign(world, { leader: undefined, timeMs: timeMs + 3_600_000 });
+  for (const node of nodes) node.restart();
+  await world.resolve(failureOf(client.put("a", "lost")));
+  Object.assign(world, { leader: nodes[0], timeMs });
+  await world.resolve(client.put("a", "2"));
+  const [first, second] = nodes[0].commands.map(({ identity }) => identity.deadlineMs);
+  t.ok(second! - first! < 60_000, `${second! - first!} ms`);
+  client.close();
+});
+
 t.test("the log's own answer settles what a lost attempt left open", async (t) => {
   const { world, nodes } = threeNodes();
   const client = world.client();

@@ -547,7 +547,9 @@ export class Links implements LinkHandler {
       ...this.#directory.named(hint).address,
     }));
     const { leader } = welcome;
-    this.#time.learn(welcome.timeMs, nowMs, leader?.name === welcome.node);
+    // Without a leader, a restarted node can offer only its wall clock, which may be hours ahead of cluster time.
+    if (leader !== undefined || !this.#time.isKnown)
+      this.#time.learn(welcome.timeMs, nowMs, leader?.name === welcome.node);
     if (leader !== undefined) this.#directory.leader = this.#directory.named(leader);
     else if (this.#directory.leader === node) this.#directory.leader = undefined;
   }
