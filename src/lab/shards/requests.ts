@@ -1,4 +1,5 @@
 import type { Client } from "../../client/client.ts";
+import { hasCode } from "../../core/base/errors.ts";
 import type { KeyRecord } from "../../core/kv/key-record.ts";
 import { keyText, textBytes } from "../../core/kv/key-text.ts";
 import type { Api } from "../apis/api.ts";
@@ -151,15 +152,21 @@ export class Requests {
     const limit = 1 + Math.floor(reference.keys(prefix).length / random.between(1, 4));
     const found = new Map<string, KeyRecord>();
     let last = "";
-    for await (const item of client.scan({ prefix, limit })) {
-      const key = keyText(item.key);
-      demand(
-        key > last && key.startsWith(prefix),
-        "a range is in order",
-        () => `${key} follows ${last} under '${prefix}'`,
-      );
-      found.set(key, item.record);
-      last = key;
+    try {
+      for await (const item of client.scan({ prefix, limit })) {
+        const key = keyText(item.key);
+        demand(
+          key > last && key.startsWith(prefix),
+          "a range is in order",
+          () => `${key} follows ${last} under '${prefix}'`,
+        );
+        found.set(key, item.record);
+        last = key;
+      }
+    } catch (thrown) {
+      // A scan shows one state, so a move or a compaction may end it. Before its first key, it has to start again.
+      if (found.size === 0 || !hasCode(thrown, "compacted")) throw thrown;
+      return this.scan(client, prefix);
     }
     for (const key of new Set([...found.keys(), ...reference.keys(prefix)]))
       reference.checkRead(key, found.get(key), since);
