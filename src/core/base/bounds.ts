@@ -71,12 +71,8 @@ export const BOUNDS = {
   usageWork: new Bound(50_000),
   /** The approximate size of a reply about space usage. */
   usageBytes: new Bound(256 * KIB),
-  /** A revision is cached by key once a lookup scans more than this many of its changes. */
-  uncachedChanges: new Bound(64),
-  /** Of a revision with more changes, only a part is cached. */
-  cachedChanges: new Bound(SLOT_KEYS_MAX),
-  /** Several revisions are cached, because a range read alternates between the revisions that changed its keys. */
-  cachedRevisionBytes: new Bound(20 * MIB),
+  /** The index of the changes that historical reads have scanned. It holds about 300,000 short keys. */
+  changeIndexBytes: new Bound(32 * MIB),
 
   /** The commands of one slot. */
   batchCommands: new Bound(BATCH_COMMANDS_MAX),

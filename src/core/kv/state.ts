@@ -193,6 +193,11 @@ export interface ChangeReader {
   countStored?(interval: KeyInterval, keysMax: number): StoredCount | undefined;
   /** Rows of revision `from` and later, ascending. Those of `from` below `part` may be left out. Consume it within the iteration. */
   eventRows(from: number, part?: number): Iterable<EventRow>;
+  /**
+   * The body of the first such row, for a lookup of one change. The next read overwrites it. The row is verified, but damage
+   * may have hidden an earlier one, so only `eventRows` proves that a change is absent.
+   */
+  peekEventRow?(from: number, part: number): Uint8Array | undefined;
 }
 
 export interface Counted {

@@ -61,6 +61,11 @@ export interface EventReader {
    */
   at(key: Uint8Array, revision: number, budget?: WorkBudget): ChangeRecord;
   /**
+   * The key's first change above `revision`, as it is stored, if a forward scan has reached it. The scan is shared by all
+   * keys, and this call advances it by about `work`. It may also never report the change.
+   */
+  firstAfter(key: Uint8Array, revision: number, work: number, budget: WorkBudget): ChangeRecord | undefined;
+  /**
    * The record that a retained change replaced or deleted; undefined when the key was absent. It is "forgotten" only if
    * this node never had it, or had no free space for it.
    */

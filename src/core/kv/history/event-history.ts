@@ -15,15 +15,13 @@
  */
 
 import { assert, present } from "../../base/assert.ts";
-import { BOUNDS, type Bounds } from "../../base/bounds.ts";
-import { equalBytes } from "../../base/bytes.ts";
+import { BOUNDS } from "../../base/bounds.ts";
 import type { KeyRecord } from "../key-record.ts";
-import { keyText } from "../key-text.ts";
 import type { AppliedState } from "../state.ts";
 import type { Author, Authors } from "./authors.ts";
+import { ChangeIndex, SEEK_COST } from "./change-index.ts";
 import type { ChangeRecord, ChangeRow, EventReader } from "./change-record.ts";
 import { asInEffect, replacesRecord, touchedKey } from "./change-record.ts";
-import { changeBytes } from "./event-layout.ts";
 import { firstChangeFrom } from "./revision-at.ts";
 import type { WorkBudget } from "./work-budget.ts";
 
@@ -34,33 +32,17 @@ export interface EventMarks {
   readonly authors: Pick<Authors, "named">;
 }
 
-/** The cost of finding a row by its revision, in changes scanned. */
-const SEEK_COST = 8;
-/** Approximate memory overhead of a cached change, excluding its key and value. */
-const CACHED_CHANGE_BYTES = 400;
-
-/** The changes of one revision, indexed by key string. */
-interface WideRevision {
-  readonly changes: ReadonlyMap<string, ChangeRecord>;
-  /** False if only part of the revision is cached. */
-  readonly isWhole: boolean;
-  readonly bytes: number;
-}
-
 /** Reads retained changes from the state's rows. It never returns a compacted change. */
 export class EventHistory implements EventReader {
   readonly #state: AppliedState;
   readonly #marks: EventMarks;
-  readonly #bounds: Bounds;
-  /** Keyed by revision, in insertion order. */
-  readonly #wide = new Map<number, WideRevision>();
-  #wideBytes = 0;
+  readonly #index: ChangeIndex;
   /** Caches the timestamp of the revision last looked up for a late removal. */
   #timed: { readonly revision: number; readonly wallMs: number | undefined } | undefined;
 
   /** The caller must keep `marks` in sync with `state`. */
   constructor(state: AppliedState, marks: EventMarks, bounds = BOUNDS) {
-    this.#bounds = bounds;
+    this.#index = new ChangeIndex(state, bounds.changeIndexBytes);
     this.#state = state;
     this.#marks = marks;
   }
@@ -97,10 +79,16 @@ export class EventHistory implements EventReader {
   at(key: Uint8Array, revision: number, budget?: WorkBudget): ChangeRecord {
     assert(revision > this.compacted, "compacted revisions are never read");
     const change = present(
-      this.#find(key, revision, budget),
+      this.#index.at(key, revision, budget),
       "I18: a key's history reaches back to the compacted revision",
     );
     return change.effectiveRevision === undefined ? change : asInEffect(this.#withTime(change));
+  }
+
+  firstAfter(key: Uint8Array, revision: number, work: number, budget: WorkBudget): ChangeRecord | undefined {
+    assert(revision >= this.compacted, "compacted revisions are never read");
+    const change = this.#index.firstFrom(key, revision + 1, work, budget);
+    return change && this.#withTime(change);
   }
 
   replacedBy(change: ChangeRecord, budget?: WorkBudget): KeyRecord | undefined | "forgotten" {
@@ -114,8 +102,8 @@ export class EventHistory implements EventReader {
     // A compacted change may not be trimmed yet, and a record received in a shard move has no local change.
     const record =
       previousRevision > this.compacted
-        ? (this.#find(key, previousRevision, budget)?.record ?? this.#kept(change, budget))
-        : (this.#kept(change, budget) ?? this.#find(key, previousRevision, budget)?.record);
+        ? (this.#index.at(key, previousRevision, budget)?.record ?? this.#kept(change, budget))
+        : (this.#kept(change, budget) ?? this.#index.at(key, previousRevision, budget)?.record);
     return record ?? "forgotten";
   }
 
@@ -142,74 +130,5 @@ export class EventHistory implements EventReader {
     for (const record of this.#state.replaced(key))
       if (record.modRevision === previousRevision) return record;
     return undefined;
-  }
-
-  #find(key: Uint8Array, revision: number, budget: WorkBudget | undefined): ChangeRecord | undefined {
-    const wide = this.#wide.get(revision);
-    if (wide !== undefined) {
-      budget?.spend(1);
-      const cached = wide.changes.get(keyText(key));
-      return cached ?? (wide.isWhole ? undefined : this.#remember(key, revision, budget));
-    }
-    let looked = SEEK_COST;
-    let ofRevision = 0;
-    let found: ChangeRecord | undefined;
-    for (const row of this.#state.eventRows(revision)) {
-      const { events } = row;
-      looked += events.length;
-      found = events.find((event) => event.revision === revision && equalBytes(event.key, key));
-      // The changes of one revision may span several rows.
-      if (found !== undefined || row.revision > revision) break;
-      ofRevision += events.length;
-      if (this.#bounds.uncachedChanges.isExceededBy(ofRevision)) break;
-    }
-    budget?.spend(looked);
-    const isWide = this.#bounds.uncachedChanges.isExceededBy(found === undefined ? ofRevision : looked);
-    return isWide ? this.#remember(key, revision, budget) : found;
-  }
-
-  /** Caches a revision and returns its change to the key. Past changes are immutable, so the cache never goes stale. */
-  #remember(key: Uint8Array, revision: number, budget: WorkBudget | undefined): ChangeRecord | undefined {
-    const { changes, isWhole } = this.#stretchWith(key, revision, budget);
-    let bytes = CACHED_CHANGE_BYTES;
-    for (const change of changes.values()) bytes += CACHED_CHANGE_BYTES + changeBytes(change);
-    this.#forget(revision);
-    this.#wideBytes += bytes;
-    for (const oldest of this.#wide.keys()) {
-      if (!this.#bounds.cachedRevisionBytes.isExceededBy(this.#wideBytes)) break;
-      this.#forget(oldest);
-    }
-    this.#wide.set(revision, { changes, isWhole, bytes });
-    return changes.get(keyText(key));
-  }
-
-  /**
-   * A transaction may delete more keys than the cache holds, so only the segment containing the key is cached. Ranges
-   * are deleted and read in the same order, so subsequent keys fall in the same segment.
-   */
-  #stretchWith(
-    key: Uint8Array,
-    revision: number,
-    budget: WorkBudget | undefined,
-  ): Omit<WideRevision, "bytes"> {
-    let stretch: ChangeRecord[] = [];
-    let isWhole = true;
-    for (const row of this.#state.eventRows(revision)) {
-      if (this.#bounds.cachedChanges.isExceededBy(stretch.length)) {
-        isWhole = false;
-        if (stretch.some((event) => equalBytes(event.key, key))) break;
-        budget?.spend(stretch.length);
-        stretch = [];
-      }
-      for (const event of row.events) if (event.revision === revision) stretch.push(event);
-      if (row.revision > revision) break;
-    }
-    budget?.spend(stretch.length);
-    return { changes: new Map(stretch.map((event) => [keyText(event.key), event])), isWhole };
-  }
-
-  #forget(revision: number): void {
-    this.#wideBytes -= this.#wide.get(revision)?.bytes ?? 0;
-    this.#wide.delete(revision);
   }
 }

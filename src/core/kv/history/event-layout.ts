@@ -1,4 +1,5 @@
 import { FieldReader, FieldWriter, putSafeInteger, putU48 } from "../../base/layout.ts";
+import { newCopy } from "../../base/new-bytes.ts";
 import type { KeyRecord } from "../key-record.ts";
 import { LEASE_IDS } from "../lease-id.ts";
 import type { ChangeRecord, OpenChange } from "./change-record.ts";
@@ -157,16 +158,30 @@ export function placedEvents(body: Uint8Array): (readonly [number, ChangeRecord]
 export function eventsFollowing(body: Uint8Array, upTo: number): ChangeRecord[] {
   const reader = new FieldReader(body);
   const events: ChangeRecord[] = [];
-  for (let at = COUNTS_BYTES; at < body.length; ) {
-    const flags = reader.seek(at).u8();
-    const keyBytes = reader.u32();
-    const previousRevision = reader.skip(keyBytes + REVISION_BYTES).safeInteger();
+  for (let at = COUNTS_BYTES; at < body.length; at = endOfEvent(reader, at)) {
+    reader.seek(at + 1);
+    const previousRevision = reader.skip(reader.u32() + REVISION_BYTES).safeInteger();
     if (previousRevision > 0 && previousRevision <= upTo) events.push(readEvent(reader.seek(at)));
-    at += CHANGE_BYTES + keyBytes + optionalBytes(flags);
-    // The value length is the record's last fixed field.
-    if (flags & PUT) at += RECORD_BYTES + reader.seek(at + RECORD_BYTES - 4).u32();
   }
   return events;
+}
+
+/** A copy of the first change of a row to this key, from revision `from` on. It does not decode the others. */
+export function findEvent(body: Uint8Array, key: Uint8Array, from: number): ChangeRecord | undefined {
+  const reader = new FieldReader(body);
+  for (let at = COUNTS_BYTES, end = at; at < body.length; at = end) {
+    end = endOfEvent(reader, at);
+    if (hasEventKey(reader.seek(at), key) && reader.safeInteger() >= from)
+      return readEvent(new FieldReader(newCopy(body.subarray(at, end))));
+  }
+  return undefined;
+}
+
+function endOfEvent(reader: FieldReader, at: number): number {
+  const flags = reader.seek(at).u8();
+  const end = at + CHANGE_BYTES + reader.u32() + optionalBytes(flags);
+  // The value length is the record's last fixed field.
+  return flags & PUT ? end + RECORD_BYTES + reader.seek(end + RECORD_BYTES - 4).u32() : end;
 }
 
 /** Reads only the key of a change. */

@@ -2,6 +2,7 @@ import { assert } from "../../base/assert.ts";
 import { compareBytes } from "../../base/bytes.ts";
 import type { Slot } from "../../base/ids.ts";
 import type { ChangeRecord } from "../history/change-record.ts";
+import { ROW_HEADER_BYTES } from "../history/event-layout.ts";
 import { knownHeads, knownRecords } from "../history/known-keys.ts";
 import type { KeyHead, KeyInterval, KeyRecord, ListedHead } from "../key-record.ts";
 import { type MustPause, NEVER, type Pausable, runToEnd } from "../pausable.ts";
@@ -11,7 +12,7 @@ import type { FlushBatch } from "./flush-batch.ts";
 import { Generation } from "./generation.ts";
 import { keyHash, NOWHERE } from "./key-index.ts";
 import type { PackedChanges } from "./packed-changes.ts";
-import { type PackedKeyRow, packedEventRows } from "./packed-rows.ts";
+import { eventRowsInPlace, type PackedKeyRow, packedEventRows } from "./packed-rows.ts";
 import { releaseBlocks } from "./spare-blocks.ts";
 
 /** Keys and their content, in key order. */
@@ -230,6 +231,13 @@ export class Overlay implements AppliedState, Scanner {
     // Most watches need only unflushed changes, which requires no disk read.
     if (from < this.#firstRevision()) yield* this.#base.eventRows(from, part);
     for (const { changes } of this.#generations) yield* packedEventRows(changes, from, part);
+  }
+
+  peekEventRow(from: number, part: number): Uint8Array | undefined {
+    if (from < this.#firstRevision()) return this.#base.peekEventRow?.(from, part);
+    for (const { changes } of this.#generations)
+      for (const row of eventRowsInPlace(changes, from, part)) return row.encoded.subarray(ROW_HEADER_BYTES);
+    return undefined;
   }
 
   /**

@@ -53,17 +53,19 @@ export function* packedEventRows(
   from: number,
   firstPart = 0,
 ): Generator<PackedEventRow> {
-  for (const { revision, part, encoded } of eventRowsInPlace(changes, from))
-    if (revision > from || part >= firstPart) yield new PackedEventRow(revision, part, newCopy(encoded));
+  for (const { revision, part, encoded } of eventRowsInPlace(changes, from, firstPart))
+    yield new PackedEventRow(revision, part, newCopy(encoded));
 }
 
 /** The same rows as views of the blocks. */
 export function* eventRowsInPlace(
   { blocks, rows }: Pick<ChangeBlocks, "blocks" | "rows">,
   from: number,
+  firstPart = 0,
 ): Generator<PackedEventRow> {
   const { revisions, parts, positions, lengths } = rows;
   for (let index = firstAtLeast(revisions, from, Number); index < revisions.length; index++) {
+    if (revisions[index] === from && (parts[index] as number) < firstPart) continue;
     const position = positions[index] as Position;
     const start = position % BLOCK_BYTES_MAX;
     const encoded = blockAt(blocks, position).subarray(start, start + (lengths[index] as number));

@@ -243,6 +243,14 @@ export class PinnedState implements AppliedState {
       };
   }
 
+  peekEventRow(from: number, part: number): Uint8Array | undefined {
+    const key = eventKey(ROOT_GROUP, from, part);
+    const exact = this.#reading(() => this.#environment.peek("events", key, this.#snapshot));
+    if (exact !== undefined) return this.#open("events", key, exact);
+    const [next] = this.#rowsIn("events", { start: key });
+    return next && this.#open("events", next.key, next.value);
+  }
+
   *executed(): Generator<{ slot: Slot; records: readonly ExecutedRecord[] }> {
     for (const { key, body } of this.bodies("executed"))
       yield { slot: readSlot(key), records: decodeExecuted(body) };

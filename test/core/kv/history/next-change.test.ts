@@ -61,12 +61,15 @@ t.test("a key's old version is found without scanning its whole history", async 
 t.test("a key that has changed only once since needs no forward search", async (t) => {
   const recorded = new Recorded();
   for (const key of ["a", "b", "a"]) recorded.apply([put(key, "x")]);
-  const events = t.capture(recorded.events, "rows", recorded.events.rows);
+  const events = t.capture(recorded.events, "firstAfter", recorded.events.firstAfter);
   t.match(new NextChange(recorded.events, text("a"), 1).run(new WorkBudget(new Bound(100))), {
     last: 1,
     replacedBy: { revision: 3 },
   });
-  t.same(events(), []);
+  t.same(
+    events().map(({ args: [, , work] }) => work),
+    [0],
+  );
 });
 
 t.test("the forward search pauses inside a revision of many changes, and goes on from there", async (t) => {
@@ -85,4 +88,22 @@ t.test("the forward search pauses inside a revision of many changes, and goes on
   }
   t.same(found, { last: 0, replacedBy: "absent" });
   t.ok(Math.max(...spent) < 500 && spent.length < 50, `${spent}`);
+});
+
+t.test("the keys of a list share one scan, however often and in whatever order they changed", async (t) => {
+  const keys = Array.from({ length: 100 }, (_, index) => `k${index}`);
+  const cost = (versions: number, isByKey: boolean): number => {
+    const recorded = new Recorded();
+    const all = Object.fromEntries(keys.map((key) => [key, "x"]));
+    recorded.apply([putAll(all)]);
+    const times = Array.from({ length: versions });
+    if (isByKey) for (const key of keys) recorded.apply(times.map(() => put(key, "y")));
+    else for (const _ of times) recorded.apply([putAll(all)]);
+    const budget = new WorkBudget(new Bound(Number.POSITIVE_INFINITY));
+    const found = keys.map((key) => new NextChange(recorded.events, text(key), 1).run(budget)?.last);
+    t.same(new Set(found), new Set([1]));
+    return budget.spent;
+  };
+  t.equal(cost(200, false), cost(20, false), "rounds of updates cost the same");
+  t.ok(cost(200, true) < 1.5 * 200 * keys.length, "at worst, each change is read about once");
 });

@@ -67,6 +67,10 @@ export class EventLog implements EventReader {
     return found;
   }
 
+  firstAfter(): undefined {
+    return undefined;
+  }
+
   replacedBy(change: ChangeRecord): KeyRecord | undefined | "forgotten" {
     if (!replacesRecord(change)) return undefined;
     const { key, previousRevision } = change;

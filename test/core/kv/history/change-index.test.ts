@@ -1,0 +1,57 @@
+import { deepStrictEqual } from "node:assert/strict";
+import t from "tap";
+import { Bound } from "../../../../src/core/base/bounds.ts";
+import { equalBytes } from "../../../../src/core/base/bytes.ts";
+import { ChangeIndex } from "../../../../src/core/kv/history/change-index.ts";
+import { encodeEvents, ROW_HEADER_BYTES } from "../../../../src/core/kv/history/event-layout.ts";
+import { cutEvents } from "../../../../src/core/kv/history/event-rows.ts";
+import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
+import { fc } from "../../../framework/fast-check.ts";
+import { text } from "../../../framework/fixtures/test-state.ts";
+
+/** Long enough that a revision takes several rows. */
+const KEYS = Array.from({ length: 12 }, (_, index) => text(`${index}`.padEnd(500)));
+const someKey = fc.constantFrom(...KEYS);
+const someSlots = fc.array(
+  fc.array(fc.uniqueArray(someKey, { minLength: 1 }), { minLength: 1, maxLength: 3 }),
+);
+const someLookups = fc.array(fc.tuple(someKey, fc.integer({ min: 1, max: 20 }), fc.nat(30)), {
+  maxLength: 60,
+});
+
+t.test("lookups in any order agree with a plain search, whatever the index has dropped", async () => {
+  fc.assert(
+    fc.property(someSlots, someLookups, fc.constantFrom(1, 2000, 5000, 1e9), (slots, lookups, bytesMax) => {
+      const newest = new Map<Uint8Array, number>();
+      let revision = 0;
+      const changesOf = (keys: Uint8Array[]) => {
+        revision++;
+        const changes = keys.map((key) => ({
+          key,
+          revision,
+          record: undefined,
+          previousRevision: newest.get(key) ?? 0,
+        }));
+        for (const key of keys) newest.set(key, revision);
+        return changes;
+      };
+      const rows = slots.flatMap((slot) => cutEvents(slot.flatMap(changesOf)));
+      const eventRows = (from: number) => rows.filter((row) => row.revision >= from);
+      const peekEventRow = (from: number, part: number) => {
+        const row = eventRows(from).find((one) => one.revision > from || one.part >= part);
+        return row && encodeEvents(row.events).subarray(ROW_HEADER_BYTES);
+      };
+      const state = slots.length % 4 === 0 ? { eventRows } : { eventRows, peekEventRow };
+      const index = new ChangeIndex(state, new Bound(bytesMax));
+      const budget = new WorkBudget(new Bound(Number.POSITIVE_INFINITY));
+      for (const [key, from, work] of lookups) {
+        const all = rows.flatMap(({ events }) => events);
+        const first = all.find((one) => one.revision >= from && equalBytes(one.key, key));
+        deepStrictEqual(index.firstFrom(key, from, work, budget) ?? first, first);
+        deepStrictEqual(index.at(key, from), first?.revision === from ? first : undefined);
+        if (bytesMax === 1e9 && work === 30) deepStrictEqual(index.firstFrom(key, from, 1e9, budget), first);
+      }
+    }),
+    { numRuns: 300 },
+  );
+});
