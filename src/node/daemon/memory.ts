@@ -15,6 +15,9 @@ const GROWTH_MAX = 1.2;
 /** V8 begins a full collection when buffers have grown by more than 64 MiB since the last one. */
 const PRESSURE_BYTES = 80 * 1024 * 1024;
 
+/** Buffers beyond this size do not raise the garbage that may pile up between two full collections. */
+const PACING_BUFFER_BYTES_MAX = 96 * 1024 * 1024;
+
 /** Thread stacks count against the data limit too. A single node with large values crashes at about half of this or less. */
 const DATA_HEADROOM_BYTES_MIN = 448 * 1024 * 1024;
 
@@ -50,8 +53,8 @@ export function holdYoungGeneration(): void {
  * Call after all code is loaded, because cached bytecode is valid only under the flags it was compiled with.
  */
 export function paceCollections(): void {
-  setFlagsFromString("--heap-growing-percent=100");
-  boundYoungGeneration();
+  followCollections("--heap-growing-percent", heapGrowthPercent);
+  followCollections("--semi-space-growth-factor", youngGrowthFactor);
   /** The lowest memory usage since the timer last started a collection. Undefined until the next check. */
   let leastBytes: number | undefined = usedBytes();
   setInterval(() => {
@@ -64,21 +67,30 @@ export function paceCollections(): void {
   }, CHECK_MS).unref();
 }
 
-/**
- * V8 reads `--max-semi-space-size` only at startup, but reads the growth factor on every resize. It also shrinks an
- * idle generation, which must be able to grow back, so the factor follows the size after each collection.
- */
-function boundYoungGeneration(): void {
-  let factor: number | undefined;
+/** Sets a flag that V8 reads at each collection, now and after each one. */
+function followCollections(flag: string, wanted: () => number): void {
+  let current: number | undefined;
   const adjust = (): void => {
-    const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
-    const bytes = (young?.space_used_size ?? 0) + (young?.space_available_size ?? 0);
-    const wanted = 2 * bytes <= SEMI_SPACE_BYTES ? 2 : 1;
-    if (wanted !== factor) setFlagsFromString(`--semi-space-growth-factor=${wanted}`);
-    factor = wanted;
+    const next = wanted();
+    if (next !== current) setFlagsFromString(`${flag}=${next}`);
+    current = next;
   };
   adjust();
   new PerformanceObserver(adjust).observe({ type: "gc" });
+}
+
+/** From Node 24 on, the growth applies to buffers too. Doubling those of a burst of large values would take hundreds of MB. */
+function heapGrowthPercent(): number {
+  const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
+  const share = (heapBytes + Math.min(bufferBytes, PACING_BUFFER_BYTES_MAX)) / (heapBytes + bufferBytes);
+  return 10 * Math.ceil(10 * share);
+}
+
+/** V8 reads `--max-semi-space-size` only at startup. It also shrinks an idle generation, which must be able to grow back. */
+function youngGrowthFactor(): number {
+  const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
+  const bytes = (young?.space_used_size ?? 0) + (young?.space_available_size ?? 0);
+  return 2 * bytes <= SEMI_SPACE_BYTES ? 2 : 1;
 }
 
 /** Excludes young objects, which are freed without a full collection. */
