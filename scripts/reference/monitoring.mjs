@@ -24,7 +24,6 @@ const STATUS = {
   health: {
     members: ["n1"],
     groups: [{ id: 0, voters: ["n1"] }],
-    older: [],
     reports: [
       {
         name: "n1",

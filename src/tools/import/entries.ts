@@ -93,7 +93,7 @@ async function textOf(pieces: AsyncIterable<Uint8Array>, format: ImportFormat): 
 
 function tooLarge(limit: string): Error {
   return usageError(
-    `the input exceeds ${limit}, and only JSON lines are streamed: split it, or convert a JSON array with jq -c '.[]'`,
+    `the input exceeds ${limit}, and only JSON lines are streamed: pass --format jsonl for an export, or else split it, or convert a JSON array with jq -c '.[]'`,
   );
 }
 

@@ -1,4 +1,5 @@
 import { equalBytes } from "../../core/base/bytes.ts";
+import { releaseOf } from "../../core/base/cluster-version.ts";
 import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
 import { oldSlotsBelow } from "../../core/health/report.ts";
 import type { Verdict } from "../../core/health/verdict.ts";
@@ -426,7 +427,7 @@ function mixedVersions(answered: readonly Answered[]): readonly Finding[] {
       subject: name,
       evidence: "it runs an earlier release than the cluster requires",
       consequence: "the other members reject it, so it cannot participate in the cluster",
-      remedy: `install ${upgrade.newest} on its host`,
+      remedy: `install ${releaseOf(upgrade.required)} or later on its host`,
     }),
   );
   if (refused.length > 0) return refused;

@@ -35,7 +35,7 @@ export function raisedVersion(context: Context, commands: readonly Command[]): P
   return clusterVersion > current ? { clusterVersion } : {};
 }
 
-/** The version of the next batch. Other groups wait for the root group, because only its version keeps older nodes out. */
+/** The version of the next batch. Above the floor, other groups wait for the root group, whose version keeps older nodes out. */
 export function usableVersion(context: Context): ClusterVersion {
   const { group, state, disks } = context;
   const { clusterVersion, hasBegun } = state.machine;
