@@ -151,6 +151,7 @@ tools/backup/snapshot/snapshot-fetch.ts:
 
 tools/import/csv-entries.ts:
   is skipped as a title: a row of one cell above the header has no value
+  of only spaces: the header is padded with spaces too
   is not imported: the header says which columns are the key and the value
 tools/import/entries.ts:
   is duplicated: a shell, dotenv and Java use the last value too

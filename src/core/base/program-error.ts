@@ -59,7 +59,15 @@ type PointInTimeHint =
   | "generation";
 type SourceHint = "backup" | "scope" | "endpoints" | "etcdTls" | "etcdLogin" | "wrongLogin" | "noQuorum";
 type FileHint = "identity" | "authority" | "replace" | "oldAccess";
-type ImportHint = "format" | "base64" | "header" | "literal" | "leased" | "otherValue";
+type ImportHint =
+  | "format"
+  | "base64"
+  | "unchanged"
+  | "etcdDump"
+  | "header"
+  | "literal"
+  | "leased"
+  | "otherValue";
 type MoveHint = "etcdConfig" | "etcdutl" | "node" | "directory" | "wait" | "loseWrites" | "looser";
 
 export interface HintedError extends Error {

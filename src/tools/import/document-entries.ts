@@ -1,4 +1,4 @@
-import { usageError } from "../../core/base/program-error.ts";
+import { hinted, usageError } from "../../core/base/program-error.ts";
 import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
 import type { FoundEntry } from "./entry.ts";
 import { entryOfFields, entryOfLine, entryOfRecord, type RecordSource, storedValueOf } from "./records.ts";
@@ -27,14 +27,21 @@ export function entriesOfDocument(text: string, source: RecordSource): readonly 
   const names = [...members.keys()].map((name) => name.toLowerCase().replace(/_b64$/, ""));
   const isDump = source.format !== "json";
   if (names.includes("key") && (isDump || names.includes("value")))
-    return [entryOfRecord(json, "entry 1 (an object with a key and a value is one entry)", source)];
+    return [entryOfRecord(json, "entry 1 (an object with a key and a value is one entry)", source, "line")];
   if (source.format === "etcd" && (members.has("header") || members.has("kvs")))
     return entriesOfEtcd(json, source);
+  const header = members.get("header")?.value;
+  if (header?.kind === "object" && header.members.has("revision"))
+    throw hinted(
+      "etcdDump",
+      usageError(`the input is an export from etcd, but was read as ${source.format}`),
+    );
   for (const name of ["items", "records"]) {
     const list = members.get(name)?.value;
     if (list?.kind !== "array") continue;
     refuseLoss(json, [name], list.items.length);
-    return entriesOfList(list.items, source);
+    // Only kvd wraps its records in this way.
+    return entriesOfList(list.items, { ...source, isNamed: true });
   }
   if (isDump)
     throw usageError(
@@ -44,7 +51,7 @@ export function entriesOfDocument(text: string, source: RecordSource): readonly 
 }
 
 function entriesOfList(items: readonly Json[], source: RecordSource): readonly FoundEntry[] {
-  return items.map((item, index) => entryOfRecord(item, `entry ${index + 1}`, source));
+  return items.map((item, index) => entryOfRecord(item, `entry ${index + 1}`, source, "item"));
 }
 
 function entryOfMember(key: string, value: Json, where: string): FoundEntry {
@@ -54,7 +61,7 @@ function entryOfMember(key: string, value: Json, where: string): FoundEntry {
     );
   if (value.text === "null")
     throw usageError(`${JSON.stringify(key)} has a null value: remove it, or write ""`);
-  return entryOfFields({ key, value: storedValueOf(value) }, where);
+  return { ...entryOfFields({ key, value: storedValueOf(value) }, where), bare: "member" };
 }
 
 /** Reads what `jq -c` and `export` write. `reason` is why the text is not one document. */

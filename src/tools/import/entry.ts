@@ -11,7 +11,12 @@ export interface FoundEntry {
   readonly entry: ImportEntry;
   /** `line 3`, or `entry 3` of a document. */
   readonly where: string;
+  /** Set if the entry is JSON with only a key and a value, so that no field shows which program wrote it. */
+  readonly bare?: BareShape;
 }
+
+/** A record on its own line, a record in an array, or a member of a flat object. */
+export type BareShape = "line" | "item" | "member";
 
 /** Yields the same entries at each call. */
 export type Entries = () => AsyncIterable<FoundEntry> | Iterable<FoundEntry>;
@@ -45,10 +50,12 @@ export function located(error: unknown, { entry: [key], where: position }: Found
 
 /** Formats an entry as a JSON line, without the terminator. */
 export function lineOfEntry([key, value, { ttlMs, leaseId }]: ImportEntry): string {
+  // With such a key and no third field, the line could be taken for one of etcd's.
+  const permanent = leaseId === undefined && key.at(-1) === "=".charCodeAt(0) ? { ttl_ms: null } : {};
   return JSON.stringify({
     ...jsonBytes("key", key),
     ...jsonBytes("value", value),
-    ...(ttlMs === undefined ? {} : { ttl_ms: ttlMs }),
+    ...(ttlMs === undefined ? permanent : { ttl_ms: ttlMs }),
     ...(leaseId === undefined ? {} : { lease: leaseId }),
   });
 }

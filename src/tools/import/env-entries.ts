@@ -5,10 +5,10 @@ import { hinted, usageError } from "../../core/base/program-error.ts";
 import type { FoundEntry } from "./entry.ts";
 import { textEntry } from "./records.ts";
 
-/** A line without a setting. */
-const BLANK = /[^\S\n]*(?:#[^\n]*)?(?:\n|$)/y;
+/** A line without a setting. In systemd's files, `;` also begins a comment. */
+const BLANK = /[^\S\n]*(?:[#;][^\n]*)?(?:\n|$)/y;
 /** No name begins like a comment of another language, or like PowerShell's `$env:`. */
-const NAME = /[^\S\n]*(?:export[^\S\n]+)?(?![;$]|\/\/)([^\s=#'"]+)[^\S\n]*=[^\S\n]*/y;
+const NAME = /[^\S\n]*(export[^\S\n]+)?(?![;$]|\/\/)([^\s=#'"]+)[^\S\n]*=[^\S\n]*/y;
 /** In quotes, where it may span lines, or up to a comment. */
 const VALUE = new RegExp(
   `(?:${[..."\"'`"].map(quotedBy).join("|")})(?=[^\\S\\n]*(?:[\\n#]|$))|(?!["'\`])[^\\n#]*`,
@@ -16,9 +16,10 @@ const VALUE = new RegExp(
 );
 /** By a value's first character, what a shell would expand or unescape, and dotenv keeps. */
 const SHELL_SYNTAX: Readonly<Record<string, RegExp>> = { "'": /(?!)/, '"': /\$[\w{($]|\\["\\$\n]/, "`": /^/ };
-const BARE_SHELL_SYNTAX = /\$[\w{($'"]|\s\w+=|^\(.*\)$/;
-/** A drive letter, or a backslash that is no escape for dotenv. */
-const PATH_SYNTAX = /\b[A-Za-z]:\\|\\[^nr]/;
+/** A final backslash continues the line, except in a Windows path. */
+const BARE_SHELL_SYNTAX = /\$[\w{($'"]|^\(.*\)$|^(?![A-Za-z]:\\).*\\$/;
+/** A drive letter, a relative path, or a backslash that is not part of `\n` or `\r\n`. */
+const PATH_SYNTAX = /\b[A-Za-z]:\\|^"\.\.?\\|\\(?!n|r\\n)/;
 
 /** Reads an environment file. Unless `isLiteral`, it refuses a value that a shell would read differently from dotenv. */
 export function entriesOfEnv(text: string, isLiteral: boolean): readonly FoundEntry[] {
@@ -33,7 +34,7 @@ export function entriesOfEnv(text: string, isLiteral: boolean): readonly FoundEn
   for (let line = 1; at < text.length; line++) {
     if (take(BLANK) !== undefined) continue;
     const where = `line ${line}`;
-    const name = take(NAME)?.[1];
+    const [, exported, name] = take(NAME) ?? [];
     if (name === undefined) throw usageError(`${where} is not NAME=VALUE`);
     const written = take(VALUE)?.[0];
     if (written === undefined)
@@ -43,7 +44,7 @@ export function entriesOfEnv(text: string, isLiteral: boolean): readonly FoundEn
     if (text[at] === "#" && /\S/.test(text.charAt(at - 1)))
       throw usageError(`${where}: a # may begin a comment, or belong to the value: put the value in quotes`);
     take(BLANK);
-    refuseAmbiguous(written.trimEnd(), `${where}: ${name}`, isLiteral);
+    refuseAmbiguous(written.trimEnd(), `${where}: ${name}`, exported !== undefined, isLiteral);
     entries.push(textEntry(name, parse(`V=${written}`, { fast: true })["V"] ?? "", where));
     line += written.split("\n").length - 1;
   }
@@ -55,12 +56,20 @@ function quotedBy(quote: string): string {
   return `${quote}[^${quote}]*(?:(?<=\\\\)${quote}[^${quote}]*)*${quote}`;
 }
 
-function refuseAmbiguous(written: string, setting: string, isLiteral: boolean): void {
+function refuseAmbiguous(written: string, setting: string, isExported: boolean, isLiteral: boolean): void {
+  if (written.startsWith("'") && /\\'[^\S\n]*[#\n]/.test(written))
+    throw usageError(
+      `${setting} has \\', where a shell ends the value and dotenv reads on: remove the backslash or the quotes`,
+    );
   if (written.startsWith('"') && /\\[nr]/.test(written) && PATH_SYNTAX.test(written))
     throw usageError(
       `${setting} has \\n or \\r, which may be a line break or part of a path: write the intended value in single quotes`,
     );
-  if (isLiteral || !(SHELL_SYNTAX[written.charAt(0)] ?? BARE_SHELL_SYNTAX).test(written)) return;
-  const message = `${setting} has a variable, an escape or other syntax that a shell interprets and dotenv does not: write the intended value in single quotes`;
+  const quoted = SHELL_SYNTAX[written.charAt(0)];
+  // `export A=1 B=2` sets two variables.
+  const isShell =
+    quoted?.test(written) ?? (BARE_SHELL_SYNTAX.test(written) || (isExported && /\s\w+=/.test(written)));
+  if (isLiteral || !isShell) return;
+  const message = `${setting} has a variable, an escape, a continuation or other syntax that a shell interprets and dotenv does not: write the intended value in single quotes`;
   throw hinted("literal", usageError(message));
 }

@@ -172,9 +172,10 @@ class Importer {
       if (isSame) demandSame(entry, await this.#heldAt(key));
       return false;
     }
-    const held = this.#pretended.get(digestOf(key)) ?? (await this.#heldAt(key));
+    const earlier = this.#pretended.get(digestOf(key));
+    const held = earlier ?? (await this.#heldAt(key));
     if (held === undefined) this.#remember(entry);
-    else if (isSame) demandSame(entry, held);
+    else if (isSame) demandSame(entry, held, earlier !== undefined);
     return held === undefined;
   }
 
@@ -209,12 +210,19 @@ class Importer {
   }
 }
 
-function demandSame([, value, { ttlMs }]: ImportEntry, held: KeyContent | undefined): void {
+function demandSame(
+  [, value, { ttlMs }]: ImportEntry,
+  held: KeyContent | undefined,
+  isRepeated = false,
+): void {
   const isSameValue = held?.digest === digestOf(value);
   if (isSameValue && held.expires === (ttlMs !== undefined)) return;
+  const [same, other] = isRepeated
+    ? ["has this value earlier in the input", "is repeated in the input"]
+    : ["already has this value", "already exists"];
   const message = isSameValue
-    ? `already has this value, but ${held.expires ? "expires" : "never expires"}`
-    : "already exists with another value";
+    ? `${same}, but ${held.expires ? "expires" : "never expires"}`
+    : `${other} with another value`;
   throw hinted("otherValue", new ProgramError(message, { reason: "negative", code: "conflict" }));
 }
 

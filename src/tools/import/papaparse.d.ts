@@ -13,6 +13,7 @@ declare module "papaparse" {
 
   interface ParseOptions {
     readonly delimiter: string;
+    readonly newline: string;
     /** The maximum number of rows to parse. */
     readonly preview?: number;
   }

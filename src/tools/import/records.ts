@@ -1,17 +1,19 @@
 import { z } from "zod";
 import { TTL_MS_MAX, TTL_MS_MIN } from "../../core/base/limits.ts";
-import { usageError } from "../../core/base/program-error.ts";
+import { hinted, usageError } from "../../core/base/program-error.ts";
 import { isBase64 } from "../../core/base/text/base64.ts";
 import { type Json, parseJson, printJson } from "../../core/kv/arguments/json-text.ts";
 import type { TextLine } from "../../system/files/text-lines.ts";
 import { showKey } from "../../system/text/key-text.ts";
-import { FOREIGN_LEASE, type FoundEntry, type Warn } from "./entry.ts";
+import { type BareShape, FOREIGN_LEASE, type FoundEntry, type Warn } from "./entry.ts";
 import type { RecordFormat } from "./format.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
 export interface RecordSource {
   readonly format: RecordFormat;
+  /** Whether the user named the format. */
+  readonly isNamed: boolean;
   readonly warn: Warn;
 }
 
@@ -35,18 +37,18 @@ const METADATA = /^(?:kind|v|(?:create_|mod_)?revision|version|found|served_by|c
 const LOST_FROM_CONSUL = { flags: 0, namespace: "default", partition: "default" };
 const CONSUL_METADATA = /^(?:(?:lock|create|modify)index|session|flags|namespace|partition)$/;
 
-/** Control characters, and zero-width ones that no script needs. They come from web pages, joined files, and UTF-16 without its mark. */
-const INVISIBLE = /(?![\t\n])[\p{Cc}\u200b\u2060\ufeff]|^\p{Cf}/u;
+/** Control characters, zero-width ones that no script needs, and unusual spaces at either end. They come from web pages and joined files. */
+const INVISIBLE = /(?![\t\n\r])[\p{Cc}\u200b\u2060\ufeff]|^\p{Cf}|^[^\S ]|[^\S ]$/u;
 
 /** Reads a JSON line. Undefined if it is blank. */
 export function entryOfLine({ text: line, number }: TextLine, source: RecordSource): FoundEntry | undefined {
   const [written, where] = [line.trim(), `line ${number}`];
   if (written === "") return undefined;
   const exported = source.format === "jsonl" ? exportedFields(written) : undefined;
-  if (exported !== undefined) return entryOfFields(exported, where);
+  if (exported !== undefined) return marked(entryOfFields(exported, where), Object.keys(exported), "line");
   const json = parseJson(Buffer.from(written), "refused");
-  if (typeof json === "string") throw usageError(`${where} is not JSON: ${json}`);
-  return entryOfRecord(json, where, source);
+  if (typeof json === "string") throw hinted("format", usageError(`${where} is not JSON: ${json}`));
+  return entryOfRecord(json, where, source, "line");
 }
 
 /** The fast path, for a line exactly as `export` writes it. `JSON.parse` hides duplicate fields, so the text is compared. */
@@ -64,11 +66,20 @@ function exportedFields(line: string): Fields | undefined {
 }
 
 /** Reads a record. Only its format decides what is base64. Throws a usage error that starts with `where`. */
-export function entryOfRecord(json: Json, where: string, { format, warn }: RecordSource): FoundEntry {
-  if (json.kind !== "object") throw usageError(`${where} is not a JSON object`);
+export function entryOfRecord(
+  json: Json,
+  where: string,
+  { format, isNamed, warn }: RecordSource,
+  shape: BareShape,
+): FoundEntry {
+  if (json.kind !== "object") throw hinted("format", usageError(`${where} is not a JSON object`));
   // Consul's HTTP API and PowerShell capitalize the names.
   const members = new Map([...json.members].map(([name, { value }]) => [name.toLowerCase(), value]));
   if (members.size < json.members.size) throw usageError(`${where} has a field in two spellings: remove one`);
+  const names = [...members.keys()];
+  if (!isNamed) refuseEtcd(names, where);
+  if (members.has("name") && !members.has("key"))
+    throw usageError(`${where} has a name but no key: rename that field to key, or save the records as CSV`);
   const isDump = format === "consul" || format === "etcd";
   const hasMetadata = format === "etcd" || members.has("create_revision");
   const fields = Object.fromEntries(
@@ -76,8 +87,24 @@ export function entryOfRecord(json: Json, where: string, { format, warn }: Recor
       .filter(([name]) => !(hasMetadata && METADATA.test(name)))
       .map(([name, value]) => [name, name === "value" && !isDump ? storedValueOf(value) : nativeOf(value)]),
   );
-  if (format === "consul") return entryOfFields(consulFields(fields, where, warn), where);
-  return entryOfFields(format === "etcd" ? etcdFields(fields) : kvdFields(fields, hasMetadata), where);
+  if (!isDump) return marked(entryOfFields(kvdFields(fields, hasMetadata), where), names, shape);
+  for (const name of format === "etcd" ? ["key", "value"] : ["value"])
+    if (!base64.safeParse(fields[name] ?? "").success)
+      throw usageError(
+        `${where} has a ${name} that is not base64, so ${format} did not export it: read it as json`,
+      );
+  return entryOfFields(format === "etcd" ? etcdFields(fields) : consulFields(fields, where, warn), where);
+}
+
+function marked(found: FoundEntry, names: readonly string[], bare: BareShape): FoundEntry {
+  return names.every((name) => name === "key" || name === "value") ? { ...found, bare } : found;
+}
+
+/** etcd's records have the same fields as those of `range -o json`, but kvd prints the value before the revisions. */
+function refuseEtcd(names: readonly string[], where: string): void {
+  const revision = names.indexOf("mod_revision");
+  if (revision !== -1 && names.includes("value", revision) && !names.includes("kind"))
+    throw hinted("base64", usageError(`${where} has the fields of an etcd record, which is base64`));
 }
 
 /** kvd prints null for no lifetime. Beside a lease, the TTL that it prints is that of the lease. */
@@ -123,7 +150,7 @@ export function textEntry(key: string, value: string, where: string): FoundEntry
 export function refuseInvisible(key: string, where: string): void {
   if (INVISIBLE.test(key))
     throw usageError(
-      `${where}: the key ${showKey(Buffer.from(key.slice(0, 60)))} has an invisible character: remove it, and save the file as UTF-8`,
+      `${where}: the key ${showKey(Buffer.from(key.slice(0, 60)))} has an invisible character: remove it`,
     );
 }
 
@@ -132,9 +159,14 @@ export function entryOfFields(fields: Fields, where: string): FoundEntry {
   for (const [name, value] of Object.entries(fields)) {
     const field = FIELDS.get(name);
     if (field === undefined)
-      throw usageError(
-        `${where} has an unknown field '${name}'; the fields are ${[...FIELDS.keys()].join(", ")}`,
+      throw hinted(
+        "format",
+        usageError(
+          `${where} has an unknown field '${name}'; the fields are ${[...FIELDS.keys()].join(", ")}`,
+        ),
       );
+    if (name === "value" && value === null)
+      throw usageError(`${where} has a null value: remove it, or write ""`);
     if (!field.schema.safeParse(value).success)
       throw usageError(`${where} has a ${name} that is not ${field.is}`);
   }

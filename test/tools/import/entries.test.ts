@@ -1,6 +1,7 @@
 import t from "tap";
 import { hintedMessage } from "../../../src/cli/shared/program/hints.ts";
 import { entriesIn, type ReadOptions } from "../../../src/tools/import/entries.ts";
+import { lineOfEntry } from "../../../src/tools/import/entry.ts";
 import { formatOfFile, type ImportFormat } from "../../../src/tools/import/format.ts";
 
 /** Those of the last read. */
@@ -13,7 +14,7 @@ async function read(format: ImportFormat, text: string | Uint8Array, options: Pa
     for (let at = 1; at < bytes.length; at += 50_000) yield bytes.subarray(at, at + 50_000);
   }
   warnings.length = 0;
-  const defaults = { isNamed: true, hasHeader: true, isLiteral: false, check: () => {} };
+  const defaults = { isNamed: true, hasHeader: true, isTsv: false, isLiteral: false, check: () => {} };
   const entries = await entriesIn(pieces, {
     ...defaults,
     format,
@@ -60,13 +61,17 @@ t.test("a file reads the same however it was saved", async (t) => {
     ["etcd", '{"header":{"revision":4}}', []],
     ["etcd", JSON.stringify(JSON.parse(ETCD).kvs), ["a=1"]],
     ["etcd", '{"key":"YQ==","value":null}\n{"key":"Yg==","value":"MQ=="}\n', ["a=", "b=1"]],
-    ["csv", 'key,value\na,"[\n{}]"\n', ["a=[\n{}]"]],
+    ["csv", "key,value\na,\u00a0x\u3000\nb,\t\n", ["a=\u00a0x\u3000", "b=\t"]],
+    ["csv", 'key,value\na,"x, y"\t\nb," "\n', ["a=x, y", "b= "]],
+    ["csv", "key,value,ttl_ms\na,NA,NA\nb,2,1e+05\n", ["a=NA", "b=2"]],
+    ["env", "; note\nDSN=host=db port=5432\n", ["DSN=host=db port=5432"]],
+    ["env", "A='C:\\dir\\'\nB=D:\\dir\\\nC='x'\n", ["A=C:\\dir\\", "B=D:\\dir\\", "C=x"]],
     ["csv", 'Key;Value\na;"1;5 ""x"""\n\nb;\n;\n', ['a=1;5 "x"', "b="]],
     ["csv", "key,value,\na,1,\n   \nb,2,\n", ["a=1", "b=2"]],
     ["csv", "sep=;\nkey;value\na;1,5\n", ["a=1,5"]],
     ["csv", "value\tkey\n\ta\n", ["a="]],
     ["csv", 'key, value, TTL ms\na, "x, ""y""", 100\nb, 2,\n', ['a=x, "y"', "b=2"]],
-    ["csv", 'key,value\na\u00a0, two words \nb," 2"\nc,5" disk\n', ["a=two words", "b= 2", 'c=5" disk']],
+    ["csv", 'key,value\na , two words \nb," 2"\nc,5" disk\n', ["a=two words", "b= 2", 'c=5" disk']],
     ["csv", '"","name","value"\n"1","a",1\n"2","Total",2\n', ["a=1", "Total=2"]],
     ["redis", '"a","1","b","line\\nend \\"x\\" \\xc3\\xa9"\n', ["a=1", 'b=line\nend "x" é']],
     ["redis", '"ERROR","none"\n', ["ERROR=none"]],
@@ -133,14 +138,27 @@ t.test("invalid or ambiguous input is refused with its position and cause", asyn
     ["redis", '"a",NULL,"b","2"\n', /a value is NULL/],
     ["redis", 'ERROR,"NOAUTH a password is needed"\n', /Redis refused the command: "NOAUTH/],
     ["env", "A=1\nB\n", /line 2 is not NAME=VALUE/],
-    ["env", ";A=1\n", /line 1 is not NAME=VALUE/],
+    ["env", "//A=1\n", /line 1 is not NAME=VALUE/],
+    ["env", "export A=1 B=2\n", /line 1: A has .* a shell interprets/],
+    ["env", "A='C:\\dir\\'\n# the users'\nB=2\n", /line 1: A has \\', where a shell ends the value/],
+    ["env", String.raw`A=".\new"`, /a line break or part of a path/],
+    ["env", String.raw`A="CORP\robert"`, /a line break or part of a path/],
+    ["csv", "key,value\nsep, \n", /line 2 has a value of only spaces/],
+    ["csv", "key,value\na\u00a0,1\n", /line 2: the key .* has an invisible character/],
+    ["csv", "key,value,ttl_ms\na,1,1.23E+08\n", /line 2 has a ttl_ms that is not/],
+    ["csv", Buffer.from("key,value\n", "utf16le"), /NUL byte, so it is not UTF-8/],
+    ["jsonl", Buffer.from("{}\n", "utf16le"), /NUL byte, so it is not UTF-8/],
+    ["json", '[{"Name":"a","Value":"1"}]', /has a name but no key: rename/],
+    ["json", ETCD, /export from etcd.*add --format etcd$/],
+    ["properties", Buffer.from("#f\xfcr\na=1\n", "latin1"), /not UTF-8.*iconv -f ISO-8859-1/],
+    ["properties", Buffer.from("\xff\xfea\0=\x001\0\n\0bb=2\r\n", "latin1"), /another encoding appended/],
     ["env", "A=1\nB=x#y\n", /line 2: a # may begin a comment/],
     ["env", 'A="1\n2"\n\nB=#3\n', /line 4: a # may begin a comment/],
     ["env", "A=1\nB='x\n", /line 2: the quote is not closed/],
     ["env", 'A="x\nB="y"\n', /line 1: the quote is not closed, or text follows it/],
     ["env", String.raw`DIR="C:\new"`, /DIR has .* a line break or part of a path/],
     ["properties", "\na=\\user", /malformed escaped unicode.*for a backslash/],
-    ["properties", Buffer.from("a=1\n", "utf16le"), /invisible character.*save the file as UTF-8/],
+    ["properties", Buffer.from("a=1\n", "utf16le"), /not UTF-8 text: save it as UTF-8/],
   ] as const)
     t.match(await refusal(format, text), says, String(text).slice(0, 80));
 });
@@ -148,8 +166,44 @@ t.test("invalid or ambiguous input is refused with its position and cause", asyn
 t.test("the contents never select another format, and the error names --format", async (t) => {
   for (const text of [CONSUL, ETCD, "key,value\na,1\n", "A=1\n", '"a","1","b","2"\n', '{"a":"1"}'])
     t.match(await refusal("jsonl", text, { isNamed: false }), /read as jsonl, and --format selects/, text);
-  for (const text of [CONSUL, ETCD])
-    t.match(await refusal("json", text, { isNamed: false }), /read as json, and --format selects/, text);
+  t.match(await refusal("json", CONSUL, { isNamed: false }), /read as json, and --format selects/);
+});
+
+t.test("an error that another format would not fix does not name --format", async (t) => {
+  for (const [format, text] of [
+    ["jsonl", '{"key":"a","value":"1"}\n{"key":'],
+    ["json", '{"a":null}'],
+    ["csv", "key,value\na\n"],
+    ["env", "A=x#y\n"],
+  ] as const)
+    t.notMatch(await refusal(format, text, { isNamed: false }), /accepted|--format/, text);
+});
+
+t.test("a quoted field keeps its line endings, and dotenv's value does not", async (t) => {
+  for (const end of ["\n", "\r\n", "\r"])
+    t.same(await read("csv", `key,value${end}a,"p\r\nq\rr\n"${end}b,2`), ["a=p\r\nq\rr\n", "b=2"]);
+  t.same(await read("env", "A='p\r\nq\rr'"), ["A=p\nq\nr"]);
+});
+
+t.test("spaces are an empty value in a padded table, with a warning", async (t) => {
+  t.same(await read("csv", "key, value, ttl_ms\na, , \n"), ["a="]);
+  t.match(warnings, { length: 1, 0: /^line 2 has a value of only spaces/ });
+});
+
+t.test("an export imports whatever its keys and values look like", async (t) => {
+  for (const format of ["json", "jsonl"] as const)
+    for (const key of ["user", "YQ=="]) {
+      const line = lineOfEntry([Buffer.from(key), Buffer.from("aGk="), {}]);
+      t.same(await read(format, `${line}\n`, { isNamed: false }), [`${key}=aGk=`]);
+    }
+});
+
+t.test("etcd's records are told from kvd's without padding", async (t) => {
+  const record = '{"key":"Zm9v","create_revision":4,"mod_revision":4,"version":1,"value":"YmFy"}';
+  t.match(await refusal("jsonl", record, { isNamed: false }), /an etcd record.*--format consul or etcd/);
+  t.match(await refusal("json", `[${record}]`, { isNamed: false }), /an etcd record/);
+  t.same(await read("etcd", record), ["foo=bar"]);
+  t.same(await read("json", `[${RECORD}]`, { isNamed: false }), ["mode=true"]);
 });
 
 t.test("JSON that is also a valid dump needs a named format, which alone decides on decoding", async (t) => {
@@ -157,6 +211,7 @@ t.test("JSON that is also a valid dump needs a named format, which alone decides
   const [consul, etcd] = ['{"key":"a","value":"MQ=="}', '{"key":"YQ==","value":"MQ=="}'];
   t.match(await refusal("json", `[${consul}]`, unnamed), /--format consul or etcd/);
   t.match(await refusal("jsonl", etcd, unnamed), /--format consul or etcd/);
+  t.match(await refusal("json", '{"a":"MQ=="}', unnamed), /decode it with jq.*, or add --format json/);
   t.same(await read("json", `[${consul}]`), ["a=MQ=="]);
   t.same(await read("consul", `[${consul}]`), ["a=1"]);
   t.same(await read("jsonl", etcd), ["YQ===MQ=="]);
@@ -169,7 +224,7 @@ t.test("JSON that is also a valid dump needs a named format, which alone decides
 t.test("shell syntax in an environment file is refused, unless it is declared as text", async (t) => {
   for (const [written, value] of [
     ["$HOME/x", "$HOME/x"],
-    ["1 B=2", "1 B=2"],
+    ["-Xmx1g \\", "-Xmx1g \\"],
     ['"say \\"hi\\""', 'say \\"hi\\"'],
     ['"a\\\\b"', "a\\\\b"],
     ["`date`", "date"],

@@ -90,6 +90,14 @@ t.test("a key with another value is kept, replaced, or stops it with line and ke
   t.equal(String(store.values.get("b")), "2");
 });
 
+t.test("a key that the input repeats with another value is not said to exist", async (t) => {
+  const store = new FakeStore();
+  await t.rejects(imported(store, [entry("a", "1"), entry("a", "2")], "same"), {
+    message: /^line 2: a is repeated in the input with another value/,
+  });
+  t.equal(store.puts, 0);
+});
+
 t.test("overwriting skips an equal key, unless its lifetime would change", async (t) => {
   const store = new FakeStore();
   const timed = { ttlMs: 900 };

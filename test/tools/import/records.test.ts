@@ -7,7 +7,7 @@ import { fc } from "../../framework/fast-check.ts";
 
 const read = (text: string, format: RecordFormat = "jsonl") =>
   text.split("\n").flatMap((line, index) => {
-    const found = entryOfLine({ text: line, number: index + 1 }, { format, warn: () => {} });
+    const found = entryOfLine({ text: line, number: index + 1 }, { format, isNamed: true, warn: () => {} });
     return found === undefined ? [] : [found.entry];
   });
 
@@ -88,9 +88,9 @@ t.test("records printed by other interfaces and programs are read too", async (t
     t.same(read(line, format), [[Buffer.from(key), Buffer.from(value), lives]], line);
   t.throws(
     () => read('{"key":"a","flags":0,"value":"no base64"}', "consul"),
-    /has a value_b64 that is not base64/,
+    /has a value that is not base64, so consul/,
   );
-  t.throws(() => read('{"key":"a","value":null}'), /has a value that is not text/);
+  t.throws(() => read('{"key":"a","value":null}'), /has a null value/);
 });
 
 t.test("any entry comes back from its line", async (t) => {

@@ -34,6 +34,7 @@ export async function withEntries<T>(
     format: importFormatOf(run),
     isNamed: args.has("format"),
     hasHeader: !args.isNegated("header"),
+    isTsv: /\.tsv$/i.test(file),
     isLiteral: args.flag("literal"),
     check,
     warn: (warning: string): void => {

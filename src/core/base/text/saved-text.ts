@@ -15,10 +15,15 @@ export function decoderFor(head: Uint8Array, { fatal } = { fatal: true }): Insta
   return new TextDecoder(MARKED[head.subarray(0, MARK_BYTES).join()] ?? "utf-8", { fatal });
 }
 
-/** Decodes a file or a request, and turns every line ending into `\n`. Undefined if the text is invalid. */
+/** Like `decodedText`, and turns every line ending into `\n`. */
 export function savedText(bytes: Uint8Array): string | undefined {
+  return decodedText(bytes)?.replaceAll(/\r\n?/g, "\n");
+}
+
+/** Decodes a file or a request. Undefined if the text is invalid. */
+export function decodedText(bytes: Uint8Array): string | undefined {
   try {
-    return decoderFor(bytes).decode(bytes).replaceAll(/\r\n?/g, "\n");
+    return decoderFor(bytes).decode(bytes);
   } catch {
     return undefined;
   }

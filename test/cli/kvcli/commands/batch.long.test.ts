@@ -258,7 +258,7 @@ t.test("a dry run stops where the import would, and a document is not imported b
       "key,value\ndry/a,1\ndry/a,2\n",
       ["--format=csv", "--dry-run"],
       1,
-      /^kvcli: line 3: dry\/a already exists with another/,
+      /^kvcli: line 3: dry\/a is repeated in the input with another/,
     ],
     [
       "key,value\ndry/a,1\n",
@@ -278,7 +278,7 @@ t.test("a key of an etcd lease is not given to a lease of kvd", async (t) => {
   const etcd = '{"header":{"revision":4},"kvs":[{"key":"YQ==","value":"MQ==","lease":7587869753}]}';
   t.match(await withInput(etcd, "mput", "-f", "-", "--format=etcd"), {
     status: 2,
-    stderr: /entry 1 belongs to an etcd lease/,
+    stderr: /entry 1: a belongs to a lease/,
   });
 });
 
@@ -308,7 +308,7 @@ t.test("a key with the same value and another lifetime is a conflict", async (t)
   for (const flags of [["--dry-run"], []])
     t.match(await withInput(lines, "import", ...flags), {
       status: 1,
-      stderr: /stays already has this value, but never expires; --overwrite/,
+      stderr: /stays has this value earlier in the input, but never expires; --overwrite/,
     });
 });
 
