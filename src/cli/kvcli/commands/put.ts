@@ -1,7 +1,7 @@
 import { SLOT_KEYS_MAX, TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../../core/base/limits.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
-import type { FoundEntry, ImportEntry } from "../../../tools/import/entry.ts";
+import { FOREIGN_LEASE, type FoundEntry, type ImportEntry } from "../../../tools/import/entry.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
@@ -106,7 +106,7 @@ export const mputCommand: Command = {
     ["$0 mput a=1 b=2", "write two keys atomically"],
     [
       `echo '{"key":"a","value":"1"}' | $0 mput -f -`,
-      "key or key_b64, value or value_b64, and ttl_ms, one entry per line",
+      "key or key_b64, value or value_b64, and ttl_ms or lease, one entry per line",
     ],
   ],
   run: mput,
@@ -143,10 +143,9 @@ function entriesOfFile(run: Run): Promise<readonly ImportEntry[]> {
   let bytes = 0;
   const collect = ({ entry, where }: FoundEntry): void => {
     const [key, value, { leaseId }] = entry;
-    // In another cluster, the same id may name an unrelated lease.
-    if (leaseId !== undefined)
+    if (leaseId === FOREIGN_LEASE)
       throw usageError(
-        `${where}: ${showKey(key)} belongs to a lease or a Consul session: remove it, or use kvcli import --skip-leased`,
+        `${where}: ${showKey(key)} belongs to an etcd lease or a Consul session: remove it, or use kvcli import --skip-leased`,
       );
     const name = Buffer.from(key).toString("latin1");
     const earlier = positions.get(name);

@@ -278,7 +278,7 @@ t.test("a key of an etcd lease is not given to a lease of kvd", async (t) => {
   const etcd = '{"header":{"revision":4},"kvs":[{"key":"YQ==","value":"MQ==","lease":7587869753}]}';
   t.match(await withInput(etcd, "mput", "-f", "-", "--format=etcd"), {
     status: 2,
-    stderr: /entry 1: a belongs to a lease/,
+    stderr: /entry 1: a belongs to an etcd lease/,
   });
 });
 

@@ -37,11 +37,10 @@ t.test("a reduced etcd dump is refused before any write, and the advice works", 
   }),
 );
 
-t.test("mput names a repeated or leased key, and takes the delimiter from .tsv", (t) =>
+t.test("mput names a repeated key, and takes the delimiter from .tsv", (t) =>
   withDirectory(async (directory) => {
     for (const [name, text, status, stderr] of [
       ["a.csv", "m,1\nm,2\n", 2, /line 2: m is also in line 1/],
-      ["a.jsonl", '{"key":"m","value":"1","lease":7}', 2, /line 1: m belongs to a lease/],
       ["a.tsv", "m\t1,5\n", 0, /^$/],
     ] as const) {
       writeFileSync(join(directory, name), text);
