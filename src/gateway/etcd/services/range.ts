@@ -21,12 +21,9 @@ export async function range(request: RangeRequest, call: EtcdCall, lists: ListCo
     const { kvs, count, revision } = await call.port.read({ kind: "get", key, consistency });
     return { header: call.header(revision), encoded: [kvs], count };
   }
-  const { view, readAt, revision } = await open(request, call, lists);
+  const { view, revision, rememberRest } = await open(request, call, lists);
   const selection = await select(request, view, call);
-  if (selection.more && isInKeyOrder(request) && view.lastKey !== undefined) {
-    const rest = { start: keyAfter(view.lastKey), end: intervalOf(request)?.end, revision: readAt };
-    lists.remember(rest, call.options.rights, (selection.count ?? 0) - view.seen);
-  }
+  if (isInKeyOrder(request)) rememberRest(selection);
   return { ...selection, header: call.header(revision) };
 }
 
@@ -49,16 +46,29 @@ export async function* rangeParts(
     call.memory.keep();
     return yield* partsOf(selection);
   }
-  const { view, revision } = await open(request, call, lists, PART_BYTES);
+  const { view, revision, rememberRest } = await open(request, call, lists, PART_BYTES);
   let encoded: Uint8Array[] = [];
   for await (const { kvs } of view.pages({ ...readingOf(request), bytesMax: PART_BYTES })) {
     if (encoded.length > 0) yield { encoded };
     encoded = [kvs];
   }
-  yield { header: call.header(revision), encoded, ...(await countOf(request, view)) };
+  const counted = await countOf(request, view);
+  rememberRest(counted);
+  yield { header: call.header(revision), encoded, ...counted };
 }
 
+/** Call `rememberRest` once the view has returned its keys in order, so that the list's next page need not count them. */
 async function open(request: RangeRequest, call: EtcdCall, lists: ListCounts, bytesMax?: number) {
+  const { view, readAt, revision } = await openView(request, call, lists, bytesMax);
+  const rememberRest = ({ more, count = 0 }: Selection): void => {
+    if (!more || view.lastKey === undefined) return;
+    const rest = { start: keyAfter(view.lastKey), end: intervalOf(request)?.end, revision: readAt };
+    lists.remember(rest, call.options.rights, count - view.seen);
+  };
+  return { view, revision, rememberRest };
+}
+
+async function openView(request: RangeRequest, call: EtcdCall, lists: ListCounts, bytesMax?: number) {
   const { revision } = request;
   const consistency = request.serializable ? call.serializable : undefined;
   const interval = intervalOf(request);

@@ -68,6 +68,21 @@ t.test(
   },
 );
 
+t.test("a streamed list in pages is counted once too", async (t) => {
+  const api = await SimulatedEtcdApi.with(t, ...[..."abcdefg"].map((key) => `${key}=1`));
+  const lists = new ListCounts();
+  const counted: number[] = [];
+  api.afterRead = (page) => void counted.push((page as Page).counted);
+  const left: unknown[] = [];
+  for (const start of ["\0", "b\0", "d\0"]) {
+    const request = sent("RangeRequest", { ...ALL_KEYS, key: bytes(start), limit: 2, revision: 8 });
+    const parts = await api.wait(Readable.from(rangeParts(request, api.call(), lists)).toArray());
+    left.push(parts.at(-1).count);
+  }
+  t.same(left, [7, 5, 3]);
+  t.same(counted, [7, 0, 0]);
+});
+
 t.test("only the latest lists are remembered", async (t) => {
   const [lists, reader] = [new ListCounts(), rightsOf("app")];
   const rest = (revision: number) => ({ start: bytes("a"), end: undefined, revision });
