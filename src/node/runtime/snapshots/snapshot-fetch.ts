@@ -1,6 +1,7 @@
 import { assert, present, unreachable } from "../../../core/base/assert.ts";
 import { copyBytes, equalBytes } from "../../../core/base/bytes.ts";
 import type { NodeId, Slot } from "../../../core/base/ids.ts";
+import type { LinkId } from "../../../core/transport/service.ts";
 import { NO_SNAPSHOT, type SnapshotMessage } from "../../../core/wire/members/snapshot-codec.ts";
 import {
   BUILD_CHUNKS,
@@ -11,6 +12,7 @@ import {
   type SnapshotOutline,
   type SnapshotReceiver,
 } from "../../storage/snapshot.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
 import type { GroupBase } from "../replica/context.ts";
 import type { Notices } from "../replica/notices.ts";
 import type { PeerSender } from "../replication/peer-sender.ts";
@@ -53,7 +55,6 @@ const NO_SPACE_MS_MAX = 3_600_000;
 /** After this many corrupt chunks, the node switches to another member. */
 const WRONG_CHUNKS_MAX = 3;
 
-/** A fetch event to be logged. */
 /** A verified state on disk, ready to replace the current one. */
 export interface ReadyState {
   readonly manifest: SnapshotManifest;
@@ -72,6 +73,15 @@ interface Offered extends SnapshotOutline {
   readonly bytes: number;
   /** The estimated size of the resulting state. */
   readonly stateBytes: number;
+}
+
+interface Asking {
+  readonly kind: "asking";
+  readonly source: NodeId;
+  /** The partially received snapshot, if the request is for that one. */
+  readonly name: Uint8Array | undefined;
+  readonly sentMs: number;
+  readonly isMaking: boolean;
 }
 
 interface Receiving {
@@ -100,13 +110,14 @@ interface Lack {
 
 type State =
   | { readonly kind: "idle"; readonly untilMs: number; readonly lack?: Lack }
-  | { readonly kind: "asking"; readonly source: NodeId; readonly sentMs: number; readonly isMaking: boolean }
+  | Asking
   | Receiving
   | { readonly kind: "ready"; readonly ready: ReadyState };
 
 const IDLE: State = { kind: "idle", untilMs: 0 };
 
 interface Context extends Pick<GroupBase, "clock" | "consensus" | "snapshotStorage"> {
+  readonly peers: Pick<PeerLinks, "linkTo">;
   readonly space: Space;
 }
 
@@ -123,6 +134,8 @@ export class SnapshotFetch {
   #least: Slot | undefined;
   /** The most recently contacted member. */
   #asked: NodeId | undefined;
+  /** The link that carried the outstanding requests. */
+  #link: LinkId | undefined;
   /** The contacted members, which may still be retaining a snapshot and log for this node. */
   readonly #keepers = new Set<NodeId>();
   #reportedMs = Number.NEGATIVE_INFINITY;
@@ -182,6 +195,7 @@ export class SnapshotFetch {
       case "asking":
         if (state.isMaking && nowMs - state.sentMs >= POLL_MS) this.#ask(state.source, nowMs);
         else if (nowMs - state.sentMs >= ANSWER_MS) this.#askNext(nowMs);
+        else if (this.#adoptLink(state.source)) this.#sendAsk(state.source, state.name);
         return;
       case "receiving":
         if (this.#isSilent(state, nowMs)) return this.#resume(nowMs);
@@ -433,11 +447,23 @@ export class SnapshotFetch {
   #ask(source: NodeId, nowMs: number): void {
     this.#asked = source;
     this.#keepers.add(source);
-    this.#state = { kind: "asking", source, sentMs: nowMs, isMaking: false };
     const { receiving } = this.#context.snapshotStorage;
     const isForSame = receiving !== undefined && (this.#asksForSame ?? 0) > 0;
     if (isForSame) this.#asksForSame = (this.#asksForSame ?? 0) - 1;
-    this.#sendAsk(source, isForSame ? receiving.outline.name : undefined);
+    const name = isForSame ? receiving.outline.name : undefined;
+    this.#state = { kind: "asking", source, name, sentMs: nowMs, isMaking: false };
+    this.#adoptLink(source);
+    this.#sendAsk(source, name);
+  }
+
+  /**
+   * Returns true if the link to the source is new, so the outstanding requests or their replies are lost. A new member
+   * and its source often dial each other at once, and then close one of the two links.
+   */
+  #adoptLink(source: NodeId): boolean {
+    const former = this.#link;
+    this.#link = this.#context.peers.linkTo(source);
+    return this.#link !== undefined && this.#link !== former;
   }
 
   #sendAsk(to: NodeId, hash: Uint8Array | undefined): void {
@@ -455,6 +481,9 @@ export class SnapshotFetch {
       const percent = Math.min(100, Math.floor(100 * part || 0));
       this.#notices.add({ kind: "snapshot-fetching", source, bytes, percent });
     }
+    if (this.#adoptLink(source))
+      for (const index of asked.keys())
+        this.#peerSender.sendSnapshot(source, { kind: "chunk-ask", hash, index });
     while (asked.size < Math.min(state.window, UNBUILT_CHUNKS_MAX - state.writing)) {
       const index = receiver.nextMissing(state.next);
       if (index >= chunks) return;

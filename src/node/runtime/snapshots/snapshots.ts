@@ -6,6 +6,7 @@ import type { SnapshotMessage } from "../../../core/wire/members/snapshot-codec.
 import type { DefragmentHooks, DefragmentOutcome } from "../../storage/storage.ts";
 import type { LinkSources } from "../access/link-sources.ts";
 import { WASTE } from "../base/node-options.ts";
+import type { PeerLinks } from "../members/peer-links.ts";
 import type { GroupBase } from "../replica/context.ts";
 import type { Notices } from "../replica/notices.ts";
 import type { PeerSender } from "../replication/peer-sender.ts";
@@ -38,6 +39,7 @@ interface Context
     | "time"
   > {
   readonly sources: LinkSources;
+  readonly peers: Pick<PeerLinks, "linkTo">;
   readonly space: Space;
 }
 

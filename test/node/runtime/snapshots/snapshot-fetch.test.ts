@@ -1,5 +1,6 @@
 import t from "tap";
 import { NOBODY, type NodeId, nodeId, type Slot } from "../../../../src/core/base/ids.ts";
+import type { LinkId } from "../../../../src/core/transport/service.ts";
 import { NO_SNAPSHOT, type SnapshotMessage } from "../../../../src/core/wire/members/snapshot-codec.ts";
 import type { FetchNotice } from "../../../../src/node/runtime/replica/notices.ts";
 import {
@@ -26,6 +27,7 @@ class Bench {
   nowMs = 0;
   needed: Slot | undefined = at(10);
   freeBytes = Number.POSITIVE_INFINITY;
+  link: number | undefined = 1;
 
   constructor(snapshots = new FakeSnapshots(), sources: readonly NodeId[] = [N2, N3]) {
     this.snapshots = snapshots;
@@ -33,6 +35,7 @@ class Bench {
       fakeContext({
         clock: { nowMs: () => this.nowMs },
         consensus: { view: { leader: NOBODY, chosen: at(25) } },
+        peers: { linkTo: () => this.link as LinkId | undefined },
         space: { hasSpaceFor: (bytes) => bytes <= this.freeBytes },
         snapshotStorage: snapshots,
       }),
@@ -116,6 +119,25 @@ t.test("a snapshot that is needed is asked for, pulled, built, and ready", async
     { kind: "snapshot-fetching", source: N2, bytes: manifest.bytes, percent: 0 },
     { kind: "snapshot-installed", watermark: 20 },
   ]);
+});
+
+t.test("outstanding requests are sent once more on a new link, and only then", async (t) => {
+  const bench = new Bench();
+  const afterLink = (link: number | undefined) => {
+    bench.link = link;
+    bench.run(100);
+    return bench.take();
+  };
+  const ask = afterLink(1);
+  t.equal(ask.length, 1);
+  t.same(afterLink(2), ask);
+  const manifest = manifestAt(20, 9);
+  bench.offer(N2, manifest);
+  const window = bench.take();
+  t.equal(window.length, WINDOW_CHUNKS_MIN);
+  t.same([afterLink(2), afterLink(undefined)], [[], []]);
+  t.same(afterLink(3), window);
+  t.same(afterLink(3), []);
 });
 
 t.test("each member that was asked hears how far this node has come, until it keeps nothing", async (t) => {
