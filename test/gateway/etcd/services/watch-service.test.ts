@@ -224,7 +224,8 @@ localTest(
     };
     const first = open();
     t.equal(await firstCount(first), 3);
-    t.equal(await firstCount(open()), 1, "the first has not asked for more yet");
+    // A normal batch of the shared read ends with the revision that reaches 1 MiB.
+    t.equal(await firstCount(open()), 2, "the first has not asked for more yet");
     await first.create(under("b"));
     t.equal(await firstCount(open()), 3);
   },

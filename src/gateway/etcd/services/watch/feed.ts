@@ -7,6 +7,7 @@ import { IntervalIndex } from "../../../../core/kv/interval-index.ts";
 import { keyText } from "../../../../core/kv/key-text.ts";
 import type { Changes } from "../../../../core/wire/port-codec.ts";
 import type { EtcdApi } from "../service.ts";
+import { Backfill } from "./backfill.ts";
 import { asKvdError, type Cursor, LAG_MS, type Scope } from "./cursor.ts";
 import { RecentChanges } from "./recent-changes.ts";
 
@@ -37,6 +38,7 @@ export class Feed {
   /** The revision that a caller is waiting for. Polls do not block until it is reached. */
   #wanted = 0;
   #poll = new AbortController();
+  #backfill: Backfill | undefined;
 
   constructor(api: EtcdApi, listener: FeedListener, scope: Scope, revision: number) {
     this.#api = api;
@@ -52,6 +54,7 @@ export class Feed {
       this.scope = scope;
       this.#skip = 0;
       this.recent = new RecentChanges(this.revision + 1, this.#api.port.bounds);
+      this.#backfill = undefined;
       this.#poll.abort();
     }
     this.cursors.add(cursor);
@@ -74,6 +77,15 @@ export class Feed {
     if (revision <= this.revision) return;
     if (this.#wanted <= this.revision) this.#poll.abort();
     this.#wanted = Math.max(this.#wanted, revision);
+  }
+
+  /** Tries to extend `recent` back to this revision. It starts over if the scope widens meanwhile. */
+  async reachBack(revision: number): Promise<void> {
+    for (let tried: Backfill | undefined; tried === undefined || tried !== this.#backfill; ) {
+      this.#backfill ??= new Backfill(this.#api.port, this.scope, this.recent);
+      tried = this.#backfill;
+      await tried.reach(revision);
+    }
   }
 
   async #run(): Promise<void> {

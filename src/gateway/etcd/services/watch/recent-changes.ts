@@ -15,11 +15,13 @@ interface KeptChange {
 
 /** A feed's most recent changes, in order, with bounded memory use. */
 export class RecentChanges {
-  readonly #entries: KeptChange[] = [];
+  #entries: KeptChange[] = [];
   readonly #bytesMax: Bound;
   #bytes = 0;
   /** All changes from this revision onward are retained. */
   oldest: number;
+  /** If set, part of the revision before `oldest` may be retained, so nothing can be prepended. */
+  hasDropped = false;
 
   constructor(oldest: number, { etcdRecentBytes } = BOUNDS) {
     this.#bytesMax = etcdRecentBytes;
@@ -34,6 +36,20 @@ export class RecentChanges {
     this.#entries.push({ key, change: { ...change, key: ownedBytes(change.key), event, previous } });
     this.#bytes += ENTRY_BYTES + changeBytes(change, true);
     if (this.#bytesMax.isExceededBy(this.#bytes)) this.#dropOlderHalf();
+  }
+
+  hasRoomFor(earlier: RecentChanges): boolean {
+    return (
+      !this.hasDropped && !earlier.hasDropped && !this.#bytesMax.isExceededBy(this.#bytes + earlier.#bytes)
+    );
+  }
+
+  /** `earlier` has all changes from its `oldest` up to this one's. */
+  prepend(earlier: RecentChanges): void {
+    assert(this.hasRoomFor(earlier), "recent changes stay within their bound, and have no gap");
+    this.#entries = earlier.#entries.concat(this.#entries);
+    this.#bytes += earlier.#bytes;
+    this.oldest = earlier.oldest;
   }
 
   /** The changes within the interval, from revision `from` up to and including `upTo`. */
@@ -64,5 +80,6 @@ export class RecentChanges {
       count++;
     }
     this.#entries.splice(0, count);
+    this.hasDropped = true;
   }
 }

@@ -21,7 +21,7 @@ export interface WatchLimits {
   readonly etcdWatchesMax: number;
   /** A revision is never split, so the listener must buffer it. A larger one cancels the watch. */
   readonly revisionBytesMax: number;
-  /** Maximum watches per listener that can hold a large batch concurrently. The rest use normal batches. */
+  /** Maximum watches per listener that can hold a large batch concurrently. The rest use normal batches, and share a read of the history. */
   readonly catchUpsMax: number;
   /** The notification interval for idle watches with `progress_notify`. */
   readonly progressMs: number;
@@ -191,12 +191,17 @@ export class WatchStream {
   async *#serve(watch: Watch, limit: number): Responses {
     const { cursor } = watch;
     this.#due.delete(watch);
+    const { catchUps } = this.#feeds;
+    const isResuming = cursor.next <= watch.createdAt;
+    if (isResuming && catchUps.size >= this.#limits.catchUpsMax && cursor.failure === undefined) {
+      await this.#feeds.of(cursor).reachBack(cursor.next);
+      if (this.#call.signal.aborted) return;
+    }
     if (cursor.failure !== undefined) return yield this.#cancel(watch, cancellationOf(cursor.failure));
     const feed = this.#feeds.of(cursor);
     const upTo = Math.min(limit, feed.revision);
     if (!cursor.isDue(upTo)) return;
-    const { catchUps } = this.#feeds;
-    if (cursor.next <= watch.createdAt && catchUps.size < this.#limits.catchUpsMax) catchUps.add(cursor);
+    if (isResuming && catchUps.size < this.#limits.catchUpsMax) catchUps.add(cursor);
     try {
       yield* this.#sendBatch(watch, upTo);
     } finally {
