@@ -128,7 +128,7 @@ export interface Network {
 
 /** A reliable, ordered message channel to another local process. */
 export interface MessageStream {
-  /** Queues a message made of these two parts. Neither may be modified afterwards. */
+  /** Queues a message made of these two parts. Neither may be modified afterwards. The stream takes over the loan of a lent body. */
   send(head: Uint8Array, body: Uint8Array): void;
   /** Sends the queued messages, so that all messages of an iteration share one system call. */
   flush(): void;

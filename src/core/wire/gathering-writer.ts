@@ -1,5 +1,7 @@
 import protobuf from "protobufjs/minimal.js";
 import { present } from "../base/assert.ts";
+import { concatBytes } from "../base/bytes.ts";
+import { borrowBytes, isLent, LENT_BYTES_MIN } from "../base/lent-bytes.ts";
 
 /** Shorter arrays are cheaper to copy twice than to track. */
 export const GATHERED_BYTES_MIN = 1024;
@@ -70,6 +72,28 @@ export class GatheringWriter extends protobuf.Writer {
     return this.#finishInMargins() ?? this.#finishInNewMemory();
   }
 
+  /** Like `finish`, but a large message is lent (`lent-bytes.ts`). */
+  finishLent(): Uint8Array {
+    const length = this.pos + this.#gatheredBytes;
+    return length < LENT_BYTES_MIN ? this.finish() : this.#copyTo(borrowBytes(length), 0);
+  }
+
+  /** Like `finish`, but each lent array remains a part of its own, so that it can be returned once it is sent. */
+  finishInParts(): Uint8Array[] {
+    if (!this.#gathered.some(({ bytes }) => isLent(bytes))) return [this.finish()];
+    const parts: Uint8Array[] = [];
+    const copied: Uint8Array[] = [];
+    let from = 0;
+    for (const { at, bytes } of this.#gathered) {
+      copied.push(this.buf.subarray(from, at));
+      if (isLent(bytes)) parts.push(concatBytes(copied.splice(0)), bytes);
+      else copied.push(bytes);
+      from = at;
+    }
+    parts.push(concatBytes([...copied, this.buf.subarray(from, this.pos)]));
+    return parts.filter(({ length }) => length > 0);
+  }
+
   #finishInMargins(): Uint8Array | undefined {
     const { at, bytes } = present(this.#gathered[0], "a long message has a long array");
     const memory = this.#margined.get(bytes);
@@ -84,7 +108,11 @@ export class GatheringWriter extends protobuf.Writer {
 
   #finishInNewMemory(): Uint8Array {
     const memory = protobuf.Writer.alloc(this.pos + this.#gatheredBytes + 2 * MARGIN_BYTES);
-    let [from, to] = [0, MARGIN_BYTES];
+    return this.#messageIn(this.#copyTo(memory, MARGIN_BYTES), MARGIN_BYTES);
+  }
+
+  #copyTo(memory: Uint8Array, start: number): Uint8Array {
+    let [from, to] = [0, start];
     for (const { at, bytes } of this.#gathered) {
       memory.set(this.buf.subarray(from, at), to);
       memory.set(bytes, to + at - from);
@@ -92,7 +120,7 @@ export class GatheringWriter extends protobuf.Writer {
       from = at;
     }
     memory.set(this.buf.subarray(from, this.pos), to);
-    return this.#messageIn(memory, MARGIN_BYTES);
+    return memory;
   }
 
   #messageIn(memory: Uint8Array, start: number): Uint8Array {

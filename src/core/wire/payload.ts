@@ -172,6 +172,13 @@ export function encodeBody<Properties>(body: Body<Properties>, message: Properti
   return body.encode(message, writer).finish();
 }
 
+/** Like `encodeBody`, but a large result is lent (`lent-bytes.ts`). */
+export function encodeLentBody<Properties>(body: Body<Properties>, message: Properties): Uint8Array {
+  writer.reset();
+  body.encode(message, writer);
+  return writer.finishLent();
+}
+
 /**
  * Runs a decoder over untrusted bytes. Returns its value, whose arrays may be views of `bytes`, or a short reason.
  * Never throws.

@@ -7,8 +7,9 @@
 
 import protobuf from "protobufjs/minimal.js";
 import { assert } from "../base/assert.ts";
-import { EMPTY_BYTES } from "../base/bytes.ts";
+import { copyBytes, EMPTY_BYTES } from "../base/bytes.ts";
 import type { Slot } from "../base/ids.ts";
+import { tailOf } from "../base/lent-bytes.ts";
 import type { KeyInterval } from "../kv/key-record.ts";
 import { decodeReply, decodeRequest, encodeReply } from "./client-codec.ts";
 import { type EtcdChange, etcdChanges, etcdPage, readEtcdChanges } from "./clients/etcd-page.ts";
@@ -194,7 +195,7 @@ function beginAnswer(kind: number, timeMs: number, { id, applied, revision }: Re
   return begin(kind, timeMs).double(id).double(applied).double(revision);
 }
 
-/** Its arrays are views of `message`. */
+/** Its arrays are views of `message`. Of a page, only `kvs` is a view, and it takes over the loan of a lent message. */
 export function decodeNodeMessage(message: Uint8Array): NodeMessage {
   const reader = new protobuf.Reader(message);
   const [kind, timeMs] = [reader.uint32(), reader.double()];
@@ -206,21 +207,21 @@ export function decodeNodeMessage(message: Uint8Array): NodeMessage {
     return { timeMs, answer };
   }
   const [id, applied, revision] = [reader.double(), reader.double() as Slot, reader.double()];
-  const body = kind === PAGE ? readPage(reader) : readChanges(reader);
+  const body = kind === PAGE ? readPage(reader, message) : readChanges(reader);
   return { timeMs, answer: { id, body, applied, revision, leader: undefined, servedBy: "" } };
 }
 
-function readPage(reader: protobuf.Reader): Page {
+function readPage(reader: protobuf.Reader, message: Uint8Array): Page {
   return {
     kind: "page",
     count: reader.uint32(),
-    lastKey: reader.bytes(),
+    lastKey: copyBytes(reader.bytes()),
     more: reader.bool(),
     readAt: reader.double(),
     counted: reader.double(),
-    nextKey: unlessEmpty(reader.bytes()),
+    nextKey: unlessEmpty(copyBytes(reader.bytes())),
     oldest: reader.double(),
-    kvs: reader.buf.subarray(reader.pos),
+    kvs: tailOf(message, reader.pos),
   };
 }
 

@@ -212,14 +212,16 @@ function writeMessage(writer: protobuf.Writer, name: MessageName, message: Field
   return writer;
 }
 
-/** The message with gRPC's prefix. Long `encoded` fields are not copied. */
+/** The message with gRPC's prefix. Its own long `encoded` fields are not copied, nor are lent ones at any depth. */
 export function encodeParts<Name extends MessageName>(name: Name, message: Sparse<Messages[Name]>): Parts {
   const { encoded = [] } = message as Encoded;
-  const writer = writeMessage(new GatheringWriter().raw(EMPTY_PREFIX), name, message as Fields);
+  const writer = new GatheringWriter();
+  writeMessage(writer.raw(EMPTY_PREFIX), name, message as Fields);
   const isCopied = lengthOf(encoded) <= COPIED_BYTES_MAX;
   if (isCopied) for (const part of encoded) writer.raw(part);
-  const bytes = writer.finish();
-  const parts = isCopied ? [bytes] : [bytes, ...encoded];
+  const parts = writer.finishInParts();
+  if (!isCopied) parts.push(...encoded);
+  const [bytes = NO_BYTES] = parts;
   Buffer.from(bytes.buffer, bytes.byteOffset, PREFIX_BYTES).writeUInt32BE(lengthOf(parts) - PREFIX_BYTES, 1);
   return parts;
 }

@@ -2,6 +2,7 @@ import { Socket, type SocketConstructorOpts } from "node:net";
 import type { Duplex } from "node:stream";
 import { assert } from "../../core/base/assert.ts";
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
+import { borrowBytes, isLent, LENT_BYTES_MIN, returnBytes, tailOf } from "../../core/base/lent-bytes.ts";
 import { MESSAGE_BYTES_MAX } from "../../core/base/limits.ts";
 import type { MessageStream } from "../../core/base/seams.ts";
 
@@ -21,10 +22,10 @@ export class SocketStream implements MessageStream {
     return this.#socket?.writableLength ?? 0;
   }
 
-  /** Opens a stream on an inherited descriptor. Large messages are read directly into their final buffer. */
+  /** Opens a stream on an inherited descriptor. Large messages are read directly into lent memory. */
   static onDescriptor(fd: number): SocketStream {
     const stream = new SocketStream();
-    const reader = stream.#newReader();
+    const reader = stream.#newReader(true);
     const shared = Buffer.allocUnsafeSlow(READ_BYTES);
     const callback = (bytes: number, buffer: Uint8Array): boolean => {
       if (buffer === shared) reader.push(Buffer.copyBytesFrom(shared, 0, bytes));
@@ -38,7 +39,7 @@ export class SocketStream implements MessageStream {
 
   /** Call only after the previous socket has closed. */
   attach(socket: Duplex): void {
-    const reader = this.#newReader();
+    const reader = this.#newReader(false);
     this.#use(socket.on("data", (chunk: Buffer) => reader.push(chunk)));
   }
 
@@ -61,15 +62,15 @@ export class SocketStream implements MessageStream {
     if (isSmall) start.set(body, LENGTH_BYTES + head.length);
     if (socket.writableCorked === 0) socket.cork();
     socket.write(start);
-    if (!isSmall) socket.write(body);
+    if (!isSmall) socket.write(body, isLent(body) ? () => returnBytes(body) : undefined);
   }
 
   flush(): void {
     this.#socket?.uncork();
   }
 
-  #newReader(): MessageReader {
-    return new MessageReader((message) => this.#handler?.(message));
+  #newReader(borrows: boolean): MessageReader {
+    return new MessageReader((message) => this.#handler?.(message), borrows);
   }
 
   #use(socket: Duplex): void {
@@ -84,16 +85,18 @@ export class SocketStream implements MessageStream {
 /** Splits chunks into messages, copying only those that span several chunks. */
 class MessageReader {
   readonly #onMessage: (message: Uint8Array) => void;
+  readonly #borrows: boolean;
   /** A partial message including its length prefix, or just a partial prefix. */
-  #partial: Buffer | undefined;
+  #partial: Uint8Array | undefined;
   #filledBytes = 0;
 
-  constructor(onMessage: (message: Uint8Array) => void) {
+  constructor(onMessage: (message: Uint8Array) => void, borrows: boolean) {
     this.#onMessage = onMessage;
+    this.#borrows = borrows;
   }
 
   /** The destination for the next bytes, if they continue a message. */
-  get gap(): Buffer | undefined {
+  get gap(): Uint8Array | undefined {
     return this.#partial?.subarray(this.#filledBytes);
   }
 
@@ -103,7 +106,9 @@ class MessageReader {
     this.#filledBytes += bytes;
     if (this.#filledBytes !== partial?.length) return;
     this.#partial = undefined;
-    this.#cut(partial);
+    // Lent memory is no Buffer, and always holds one whole message.
+    if (partial instanceof Buffer) this.#cut(partial);
+    else this.#onMessage(tailOf(partial, LENGTH_BYTES));
   }
 
   push(chunk: Buffer): void {
@@ -123,7 +128,9 @@ class MessageReader {
       const length = start <= bytes.length ? bytes.readUInt32LE(at) : 0;
       assert(length <= 2 * MESSAGE_BYTES_MAX, "both ends of a stream agree on where a message begins");
       if (start + length > bytes.length) {
-        this.#partial = Buffer.allocUnsafe(LENGTH_BYTES + length);
+        const size = LENGTH_BYTES + length;
+        this.#partial =
+          this.#borrows && size >= LENT_BYTES_MIN ? borrowBytes(size) : Buffer.allocUnsafe(size);
         this.#filledBytes = bytes.copy(this.#partial, 0, at);
         return;
       }

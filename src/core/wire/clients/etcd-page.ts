@@ -4,7 +4,7 @@ import protobuf from "protobufjs/minimal.js";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { etcdLeaseId } from "../../kv/lease-id.ts";
-import { encodeBody } from "../payload.ts";
+import { encodeBody, encodeLentBody } from "../payload.ts";
 import type { EtcdPage, EventItem, RangeItem } from "../reply-messages.ts";
 
 /** Tags in etcd.proto: of `RangeResponse.kvs` and `DeleteRangeResponse.prev_kvs`, of an `Event`, and of a `KeyValue`. */
@@ -25,8 +25,9 @@ export interface EtcdChange {
   readonly previous: Uint8Array;
 }
 
+/** A large `kvs` is lent (`lent-bytes.ts`). */
 export function etcdPage(items: readonly RangeItem[]): EtcdPage {
-  const kvs = encodeBody({ encode: writeItems }, items);
+  const kvs = encodeLentBody({ encode: writeItems }, items);
   return { kvs, count: items.length, lastKey: items.at(-1)?.key ?? EMPTY_BYTES };
 }
 

@@ -5,6 +5,7 @@ import {
   type ServerHttp2Stream,
 } from "node:http2";
 import { PIECE_BYTES } from "../../../core/admission/gateway-memory.ts";
+import { isLent, returnBytes, tailOf } from "../../../core/base/lent-bytes.ts";
 import {
   decode,
   encodeParts,
@@ -104,14 +105,25 @@ class GrpcExchange implements HttpExchange {
 
   *pieces(response: Fields): Generator<Uint8Array, void> {
     for (const part of this.encode(response))
-      for (let at = 0; at < part.length; at += PIECE_BYTES) yield part.subarray(at, at + PIECE_BYTES);
+      for (let at = 0; at < part.length; at += PIECE_BYTES)
+        // Writes complete in order, so the last piece can return the memory of all.
+        yield at + PIECE_BYTES < part.length ? part.subarray(at, at + PIECE_BYTES) : tailOf(part, at);
   }
 
   write(parts: Parts): boolean {
     const stream = this.output;
     if (stream.closed || stream.destroyed) return false;
     if (!stream.headersSent) stream.respond(HEADERS, WITH_TRAILERS);
-    return parts.map((part) => stream.write(part)).every(Boolean);
+    return parts.map((part) => this.#write(part)).every(Boolean);
+  }
+
+  /** A destroyed stream completes its writes while the connection may still be sending from them, so it returns nothing. */
+  #write(part: Uint8Array): boolean {
+    const stream = this.output;
+    if (!isLent(part)) return stream.write(part);
+    return stream.write(part, (error) => {
+      if (!error && !stream.destroyed) returnBytes(part);
+    });
   }
 
   end(last: Parts | EtcdError | undefined): void {
@@ -127,9 +139,8 @@ class GrpcExchange implements HttpExchange {
       stream.respond(HEADERS, WITH_TRAILERS);
     }
     stream.on("wantTrailers", () => stream.sendTrailers(status));
-    const parts = isError ? [] : (last ?? []);
-    for (const part of parts.slice(0, -1)) stream.write(part);
-    stream.end(parts.at(-1));
+    for (const part of isError ? [] : (last ?? [])) this.#write(part);
+    stream.end();
   }
 
   /** gRPC retries even a write after REFUSED_STREAM, and avoids a connection that is closing (gRFC A6, transparent retries). */

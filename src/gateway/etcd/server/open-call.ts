@@ -82,7 +82,7 @@ export class OpenCall implements EtcdCall, Requester {
     }
   }
 
-  /** gRPC sends the pages of a range as they are, and copies other answers into their message. JSON adds base64 text. */
+  /** gRPC sends the pages of a range as they are, and may copy other answers into their message. JSON adds base64 text. */
   get copies(): number {
     if (this.exchange.isJson) return this.isStream ? 4 : 3;
     return this.hasOwnLimit ? 1 : 2;
