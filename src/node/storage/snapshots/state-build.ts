@@ -2,15 +2,10 @@ import { concatBytes, EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.t
 import { LayoutError } from "../../../core/base/layout.ts";
 import type { Crypto, Timers } from "../../../core/base/seams.ts";
 import type { ReceiptSubject } from "../format/receipt.ts";
+import { RECORD_HEADER_BYTES } from "../format/record.ts";
 import { formatOf } from "../format/schema.ts";
 import { verifyRows } from "../format/shared-values.ts";
-import {
-  ChunkChain,
-  openChunk,
-  type StoredRow,
-  type StreamProgress,
-  splitRows,
-} from "../format/snapshot-chunks.ts";
+import { ChunkChain, type StoredRow, type StreamProgress, splitRows } from "../format/snapshot-chunks.ts";
 import type { SnapshotManifest, SnapshotOutline } from "../snapshot.ts";
 
 /** A step buffers its chunks in memory, where a restart loses them, so it is limited to this fraction of what is built. */
@@ -27,14 +22,17 @@ export interface BuildStep {
   readonly subject?: ReceiptSubject;
 }
 
-/** Verifies the chunks and the rows that end in them. Undefined when any is damaged. */
+/**
+ * Hashes the chunks, and verifies the rows that end in them. Undefined when any is damaged. The source has verified
+ * each chunk's checksum, and passes an empty array for one that failed.
+ */
 export function joinChunks(
   crypto: Crypto,
   { progress, chunks }: BuildStep,
 ): { readonly progress: StreamProgress; readonly rows: readonly StoredRow[] } | undefined {
   const chain = new ChunkChain(crypto, progress.chain);
-  const contents = chunks.flatMap((chunk, at) => openChunk(crypto, progress.chunks + at, chunk) ?? []);
-  if (contents.length < chunks.length) return undefined;
+  const contents = chunks.map((chunk) => chunk.subarray(RECORD_HEADER_BYTES));
+  if (contents.some(({ length }) => length === 0)) return undefined;
   for (const content of contents) chain.add(content);
   const bytes = contents.reduce((sum, { length }) => sum + length, progress.bytes);
   try {
@@ -70,7 +68,7 @@ export interface ChunkSource {
   readonly manifest: SnapshotManifest | undefined;
   /** The build can go up to this index. */
   readonly readyChunks: number;
-  /** Undefined when the chunk is damaged. */
+  /** Undefined unless the chunk has passed `openChunk`. */
   readChunk(index: number): Uint8Array | undefined;
 }
 
