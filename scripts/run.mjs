@@ -120,6 +120,7 @@ const PROGRAMS = {
     cluster: ["bench/cluster/main.ts", "throughput, latency and cost of a cluster (the default)"],
     manual: ["bench/commands/manual.ts", "every measurement in docs/reference/performance.md"],
     compare: ["bench/commands/compare.ts", "two commits or checkouts, side by side"],
+    operations: ["bench/commands/operations.ts", "every operation and interface versus etcd, at two sizes"],
     latency: ["bench/commands/latency.ts", "single puts and gets, on cold and warm nodes"],
     peers: ["bench/commands/peers.ts", "kvd versus etcd and ZooKeeper"],
     kubernetes: ["bench/commands/kubernetes.ts", "a real kube-apiserver on kvd and on etcd"],
@@ -134,7 +135,6 @@ const PROGRAMS = {
     restore: ["bench/commands/restore.ts", "time and memory of a snapshot, a full backup and its restore"],
     "off-site": ["bench/commands/off-site.ts", "remote versus local restores, and the requests of an upload"],
     groups: ["bench/commands/groups.ts", "the cost of many groups, idle and under load"],
-    growth: ["bench/commands/growth.ts", "puts, memory and restart time as keys, nodes and clients grow"],
     micro: ["bench/micro.ts", "individual components, in one process"],
   },
 };

@@ -118,10 +118,6 @@ export async function calmestOf(retries: number, measure: () => Promise<Window>)
   return { ...calmest, errors };
 }
 
-export async function measureCell(trial: Trial, schedule: Schedule): Promise<Cell> {
-  return (await measureRounds([trial], schedule))[0] as Cell;
-}
-
 /** Writes the keys of all trials, and runs each of their ops once on each cluster. Returns those that stayed cold. */
 export async function warmUp(trials: readonly Trial[], seconds: number): Promise<readonly Trial[]> {
   for (const { cluster, load } of trials) await cluster.fill(load);

@@ -6,6 +6,7 @@ import {
   threadCpuUs,
   usageOf,
 } from "../../test/framework/processes/process-usage.ts";
+import type { UsersLoad } from "../load/etcd-users.ts";
 import type { Load, LoadResult, Timing } from "../load/load.ts";
 import type { Cluster } from "../systems/cluster.ts";
 
@@ -46,7 +47,7 @@ export function timingOf(seconds: number): Timing {
 /** Runs one load. `event` starts with the window, and ends the window when it resolves. */
 export async function measureWindow(
   cluster: Cluster,
-  load: Load,
+  load: Load | UsersLoad["load"],
   timing: Timing,
   event?: () => Promise<void>,
 ): Promise<Window> {

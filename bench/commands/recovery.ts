@@ -20,7 +20,6 @@ import {
   settle,
 } from "../recovery/faults.ts";
 import { etcdElections, measureRequests, type RequestRow } from "../recovery/requests.ts";
-import { resumeTime, WATCHES } from "../recovery/resumed-watches.ts";
 import { Report } from "../report/report.ts";
 import { textOf } from "../report/table.ts";
 import { ETCD } from "../systems/etcd.ts";
@@ -36,8 +35,6 @@ const ROWS = [
   "stalled",
   "join",
   "join-far",
-  "watches",
-  "watches-large",
   "requests",
 ] as const;
 const MTU = 1500;
@@ -124,7 +121,7 @@ function planOf() {
     .option("rounds", {
       type: "number",
       default: 3,
-      describe: "trials of killed, frozen, cut, pause and watches",
+      describe: "trials of killed, frozen, cut and pause",
     })
     .option("behind-mb", { type: "number", default: 400, describe: "the data that the follower lacks" })
     .option("disk-seconds", { type: "number", default: 60, describe: "how long the disk is full or stalled" })
@@ -213,7 +210,6 @@ async function* measurementsOf(
       tookMs === undefined ? { text: `over ${plan.joinSeconds} s`, samples: [tookMs] } : seconds([tookMs]);
     yield { row, what: `a new member with ${plan.joinMegabytes} MB, at ${link}`, ...measurement };
   }
-  yield* watchMeasurements(system, plan);
   if (!plan.rows.includes("requests")) return;
   const what = "elections from requests at the limits";
   if (system === "etcd") return yield { row: "requests", what, ...elections(await etcdElections(plan)) };
@@ -227,23 +223,6 @@ async function* measurementsOf(
     text: `${Math.round(Math.max(0, ...samples))} ms`,
     samples,
   };
-}
-
-async function* watchMeasurements(
-  system: SystemName,
-  plan: Plan,
-): AsyncIterable<Omit<Measurement, "system">> {
-  for (const [row, keys] of [
-    ["watches", 2_000],
-    ["watches-large", plan.keys],
-  ] as const) {
-    if (!plan.rows.includes(row)) continue;
-    const contender = await (system === "kvd" ? kvdContender({ hasListener: true }) : etcdContender());
-    const samplesMs: number[] = [];
-    while (samplesMs.length < plan.rounds) samplesMs.push(await resumeTime(contender, keys));
-    await contender.cluster.remove();
-    yield { row, what: `${WATCHES} watches resume across a delete of ${keys} keys`, ...seconds(samplesMs) };
-  }
 }
 
 async function* leaderMeasurements(

@@ -38,9 +38,9 @@ async function obey(line: string, mark: AbortSignal): Promise<void> {
     name,
     /^[\d.]+$/.test(text) ? Number(text) : text,
   ]);
-  const { command, warmUpMs, windowMs, limitMs, ...load } = Object.fromEntries(fields);
+  const { command, warmUpMs, windowMs, ...load } = Object.fromEntries(fields);
   if (command === "probe") await probe(mark);
-  else if (command === "fill") console.log(String(await workload.fill(load as Load, limitMs)));
+  else if (command === "fill") console.log(String(await workload.fill(load as Load)));
   else console.log(JSON.stringify(await workload.run(load as Load, { warmUpMs, windowMs }, mark)));
 }
 

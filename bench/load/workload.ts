@@ -35,16 +35,15 @@ export class Workload {
     this.#open = open;
   }
 
-  /** Writes the missing keys of the load in order, for at most `limitMs`. Returns how many now exist. */
-  async fill({ keys, valueBytes }: Load, limitMs = Number.POSITIVE_INFINITY): Promise<number> {
-    const endMs = performance.now() + limitMs;
+  /** Writes the missing keys of the load in order. Returns how many now exist. */
+  async fill({ keys, valueBytes }: Load): Promise<number> {
     const client = this.#clients[0] ?? (await this.#connect());
     const prefix = prefixFor(valueBytes);
     const value = randomBytes(valueBytes);
     const batchKeys = Math.min(FILL_BATCH_KEYS, Math.ceil(FILL_BATCH_BYTES / valueBytes));
     let next = this.#filled.get(prefix) ?? (await firstMissing(client, prefix));
     const write = async (): Promise<void> => {
-      while (next < keys && performance.now() < endMs) {
+      while (next < keys) {
         const length = Math.min(batchKeys, keys - next);
         await client.putAll(
           Array.from({ length }, () => [keyAt(prefix, next++), value] as const),

@@ -2,7 +2,7 @@ import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { present } from "../../src/core/base/assert.ts";
 import type { Address } from "../../src/core/base/seams.ts";
-import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
+import { GrpcClient, type GrpcTls } from "../../src/system/etcd-protocol/grpc-client.ts";
 import { runToEnd } from "../../src/tools/dev/programs.ts";
 import { hostOf } from "../../test/framework/machines/network.ts";
 import { type CommandLine, isInstalled, outputOf } from "../../test/framework/processes/processes.ts";
@@ -36,11 +36,15 @@ export interface Contender {
   removeNewcomer(): Promise<void>;
   /** Asks one server, or any. kvd needs its etcd listener for that. */
   etcdctl(args: readonly string[], server?: number): Promise<string>;
+  etcdctlCommand(server?: number): CommandLine;
+  /** The admin's certificate. */
+  readonly tls: GrpcTls;
   /** Opens a connection to a server's etcd API. */
   connect(server: number): GrpcClient;
   /** Saves a snapshot with the system's own tool. */
   save(file: string): Promise<unknown>;
   restore(file: string, directory: string): Promise<unknown>;
+  discardHistory(): Promise<unknown>;
   /** Discards the history, and makes each server defragment its files. */
   returnSpace(): Promise<unknown>;
 }
@@ -77,17 +81,18 @@ export async function kvdContender(
       await kvadm("member", "remove", "n4");
       for (const path of [file, data]) rmSync(path, { recursive: true });
     },
-    etcdctl: etcdctlOf(cluster, certificates),
-    connect: connectorOf(cluster, certificates),
+    ...etcdClientsOf(cluster, certificates),
     save: (to) => kvadm("snapshot", "save", to),
     restore: (from, to) => kvadm("snapshot", "restore", from, "--single", "--data-dir", to),
+    discardHistory: () => kvadm("compact", "--history", "now"),
     returnSpace: async () =>
       kvadm("compact", "--history", `${await revision(await cluster.leader())}`, "--keep", "0"),
   };
 }
 
-function etcdctlOf({ system }: Cluster, { authority, admin }: Certificates): Contender["etcdctl"] {
-  return (args, server) => {
+function etcdClientsOf({ system }: Cluster, { authority, admin }: Certificates) {
+  const tls = { ca: readFileSync(authority), cert: readFileSync(admin), key: readFileSync(admin) };
+  const etcdctlCommand = (server?: number): CommandLine => {
     const urls = system.endpoints
       .filter((_, at) => at === (server ?? at))
       .map((endpoint) => `https://${endpoint}`);
@@ -97,13 +102,14 @@ function etcdctlOf({ system }: Cluster, { authority, admin }: Certificates): Con
       `--cert=${admin}`,
       `--key=${admin}`,
     ];
-    return outputOf(["etcdctl", ...access, `--command-timeout=${WORK_TIMEOUT}`, ...args]);
+    return ["etcdctl", ...access, `--command-timeout=${WORK_TIMEOUT}`];
   };
-}
-
-function connectorOf({ system }: Cluster, { authority, admin }: Certificates): Contender["connect"] {
-  const tls = { ca: readFileSync(authority), cert: readFileSync(admin), key: readFileSync(admin) };
-  return (server) => new GrpcClient(`https://${system.endpoints[server]}`, tls);
+  return {
+    tls,
+    etcdctlCommand,
+    etcdctl: (args: readonly string[], server?: number) => outputOf([...etcdctlCommand(server), ...args]),
+    connect: (server: number) => new GrpcClient(`https://${system.endpoints[server]}`, tls),
+  };
 }
 
 let lent: Promise<Certificates> | undefined;
@@ -120,15 +126,16 @@ export async function etcdContender(members?: number): Promise<Contender> {
   const certificates = await lent;
   const cluster = await startEtcd(certificates, members);
   const { healthUrls, directory } = cluster.system;
-  const etcdctl = etcdctlOf(cluster, certificates);
+  const clients = etcdClientsOf(cluster, certificates);
+  const { etcdctl } = clients;
   const header = async () => JSON.parse(await etcdctl(["get", "probe", "-w", "json"])).header;
+  const discardHistory = async () => etcdctl(["compact", "--physical", `${(await header()).revision}`]);
   const data = join(directory, "etcd-3");
   let told = "";
   return {
     cluster,
     dataDirectories: healthUrls.map((_, server) => join(directory, `etcd-${server}`)),
-    etcdctl,
-    connect: connectorOf(cluster, certificates),
+    ...clients,
     term: async () => `${(await header()).raft_term}`,
     revision: (server) => etcdMetric(healthUrls[server] ?? NEW_METRICS, ETCD_REVISION),
     save: async (file) => etcdctl(["snapshot", "save", file], await cluster.follower()),
@@ -140,8 +147,9 @@ export async function etcdContender(members?: number): Promise<Contender> {
         file,
         `--data-dir=${to}`,
       ]),
+    discardHistory,
     async returnSpace() {
-      await etcdctl(["compact", "--physical", `${(await header()).revision}`]);
+      await discardHistory();
       await etcdctl(["defrag"]);
     },
     async removeNewcomer() {

@@ -7,7 +7,7 @@ import type { Table } from "./table.ts";
 const OTHER_CPUS_MAX = 0.1;
 
 /** The last setting that varies becomes the x axis of the plots. */
-export const SETTING_COLUMNS = {
+const SETTING_COLUMNS = {
   op: "op",
   system: "system",
   distribution: "distribution",
@@ -23,7 +23,7 @@ export const SETTING_COLUMNS = {
 type Setting = keyof typeof SETTING_COLUMNS;
 const SETTINGS = Object.keys(SETTING_COLUMNS) as Setting[];
 
-export const MEASUREMENT_COLUMNS = {
+const MEASUREMENT_COLUMNS = {
   opsPerSecond: "ops/s",
   p50Ms: "p50 ms",
   p99Ms: "p99 ms",
@@ -41,7 +41,7 @@ export const MEASUREMENT_COLUMNS = {
 } as const;
 
 /** Without these, the default table fits 80 columns. Noise and errors still show, as warnings. */
-export const MEASUREMENT_DETAILS = [
+const MEASUREMENT_DETAILS = [
   "p999Ms",
   "clientCpuUsPerOp",
   "bytesWrittenPerOp",

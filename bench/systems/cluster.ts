@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { onClientHost, onHost } from "../../test/framework/machines/network.ts";
 import { childrenOf } from "../../test/framework/processes/process-usage.ts";
 import { type CommandLine, endChild, startChild } from "../../test/framework/processes/processes.ts";
+import type { UsersLoad } from "../load/etcd-users.ts";
 import type { Load } from "../load/load.ts";
 import { Generator } from "./generator.ts";
 
@@ -116,14 +117,11 @@ export class Cluster<S extends System = System> {
     return false;
   }
 
-  /** Writes the keys of the load once. Returns their number, which is smaller when the time ran out. */
-  async fill(load: Load, limitMs = FILL_MS_MAX): Promise<number> {
-    if ((this.#filled.get(load.valueBytes) ?? 0) >= load.keys) return load.keys;
-    const leader = this.system.endpoints[await this.leader()] as string;
-    this.generator.send("fill", { ...load, leader, limitMs });
-    const keys = Number(await this.generator.read(limitMs));
-    this.#filled.set(load.valueBytes, keys);
-    return keys;
+  /** Writes the keys of the load once. */
+  async fill(load: Load | UsersLoad["load"]): Promise<void> {
+    if ((this.#filled.get(load.valueBytes) ?? 0) >= load.keys) return;
+    this.generator.send("fill", { ...load, leader: this.system.endpoints[await this.leader()] as string });
+    this.#filled.set(load.valueBytes, Number(await this.generator.read(FILL_MS_MAX)));
   }
 
   /** Kills all processes and removes their data. */

@@ -14,7 +14,7 @@ const ANSWER_MS_MAX = 120_000;
  * - `probe` prints START, then sends a put every 5 ms. It prints END when a put succeeds that it sent after
  *   reading the line `mark`.
  *
- * kvd's generator also ends a closed loop's window at `mark`, and a fill after `limitMs`. ZooKeeper's runs only closed
+ * kvd's generator also ends a closed loop's window at `mark`. ZooKeeper's runs only closed
  * loops of puts or gets over uniform keys. That of etcd also runs the loads of `load/etcd-users.ts`, and has one more command:
  *
  * - `bystand` takes a lease at each server and prints START. Until `mark` it renews them and makes single calls. Then it

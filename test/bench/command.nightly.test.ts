@@ -3,6 +3,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import t from "tap";
+import { ETCD_PACKAGES, hasEtcdPackages } from "../framework/etcd/go-client.ts";
 
 const PROGRAM = join(import.meta.dirname, "../../bench/cluster/main.js");
 
@@ -39,3 +40,25 @@ t.test("the backup tools hash their data only as often as the formats require", 
     "backup verify": 2,
   });
 });
+
+const NO_ETCD = !hasEtcdPackages() && `needs ${ETCD_PACKAGES}`;
+
+t.test(
+  "an operation is measured through each interface, at two sizes",
+  { skip: NO_ETCD, timeout: 300_000 },
+  async (t) => {
+    const program = join(import.meta.dirname, "../../bench/commands/operations.js");
+    const args = [program, "--json", "--scale", "0.01", "--only", "transaction"];
+    const { stdout } = await promisify(execFile)(process.execPath, args);
+    const rows = stdout
+      .trim()
+      .split("\n")
+      .map((line) => JSON.parse(line));
+    t.strictSame(rows.map((row) => row.interface).sort(), ["HTTP", "etcd API", "kvcli", "library"]);
+    for (const { sizes, usualRatio, tenfoldRatio, cpuGrowth } of rows)
+      t.strictSame(
+        [sizes, usualRatio > 0, tenfoldRatio > 0, cpuGrowth > 0],
+        ["1 and 10 puts", true, true, true],
+      );
+  },
+);
