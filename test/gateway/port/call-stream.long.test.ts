@@ -103,7 +103,9 @@ t.test("large answers that a full stream has no room for still slow down later r
   await ended(client.put("k", new Uint8Array(100_000)));
   stream.other.unsentBytes = UNSENT_BYTES_MAX;
   stream.other.sent.length = 0;
-  const reading = Promise.all(Array.from({ length: 200 }, () => client.get("k", { requester: newRequester() })));
+  const reading = Promise.all(
+    Array.from({ length: 200 }, () => client.get("k", { requester: newRequester() })),
+  );
   await cluster.runFor(100);
   t.same(stream.other.sent, []);
   // The gateway reads the stream, and then falls behind again.
