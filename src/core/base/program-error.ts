@@ -64,6 +64,7 @@ type ImportHint =
   | "base64"
   | "unchanged"
   | "etcdDump"
+  | "lines"
   | "header"
   | "literal"
   | "leased"

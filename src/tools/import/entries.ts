@@ -126,8 +126,10 @@ function refuseNul(text: string): void {
 }
 
 function tooLarge(limit: string): Error {
-  return usageError(
-    `the input exceeds ${limit}, and only JSON lines are streamed: pass --format jsonl for an export, or else split it, or convert a JSON array with jq -c '.[]'`,
+  const advice = "split it, or convert a JSON array with jq -c '.[]'";
+  return hinted(
+    "lines",
+    usageError(`the input exceeds ${limit}, and only JSON lines are streamed: ${advice}`),
   );
 }
 

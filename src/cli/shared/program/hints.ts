@@ -25,6 +25,7 @@ const ENDINGS: Readonly<Record<Hint, string>> = {
   base64: ": add --format consul or etcd to decode it, or --format json or jsonl to store it unchanged",
   unchanged: ", or add --format json or jsonl to store it unchanged",
   etcdDump: ": add --format etcd",
+  lines: "; for an export, add --format jsonl",
   header: "; if it has only keys and values, add --no-header",
   literal: ", or add --literal to store it as dotenv reads it",
   leased: "; --skip-leased imports the other keys",

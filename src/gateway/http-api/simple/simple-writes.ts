@@ -273,7 +273,8 @@ function formEntries(form: string): readonly PutArguments[] {
   const malformed = form.split("&").find((field) => field !== "" && !FORM_FIELD.test(field));
   if (malformed !== undefined)
     throw badRequest(
-      `'${malformed.slice(0, 60)}' is not a URL-encoded NAME=VALUE; percent-encode spaces, quotes and # in a name and = in a value, or send JSON; kvcli import reads environment files`,
+      `'${malformed.slice(0, 60)}' is not a URL-encoded NAME=VALUE; percent-encode spaces, quotes and # in a name ` +
+        "and = in a value, or send JSON; kvcli import reads environment files",
     );
   const pairs = pairsOf(form);
   if (isItem(pairs.map(([name]) => name)))
