@@ -67,8 +67,10 @@ async function save(run: Run): Promise<Result> {
     throw usageError("cannot write a snapshot to a terminal: specify a file, or redirect standard output");
   }
   const needsQuorum = !run.args.flag("allow-stale");
+  // A save waits for a leader and then for a quorum. If both are missing, the rest of --timeout is for the stale state, or the advice.
+  const timeoutMs = Math.ceil(timeoutOf(run) / (run.timeUp === undefined ? 1 : 4));
   const saving = runJob(run, "nothing was saved", (job) =>
-    withSource(run, (source) => saveTo(run, file, { ...source, job, maxAgeMs, needsQuorum })),
+    withSource(run, (source) => saveTo(run, file, { ...source, timeoutMs, job, maxAgeMs, needsQuorum })),
   );
   return resultOf(file, await saving.catch((error: unknown) => Promise.reject(snapshotProblem(error, file))));
 }

@@ -156,9 +156,9 @@ t.test("without a quorum what a node knows is saved only on request", async (t) 
   const [first, second] = cluster.list();
   for (const node of [first, second]) await cluster.kill(present(node, "there are three").id);
   const target = join(out, "alone.snap");
-  const save = (...more: string[]) => kvadm("snapshot", "save", target, "--timeout", "2s", ...more);
-  let saved = await save("--allow-stale");
-  while (saved.status !== 0) saved = await save("--allow-stale");
+  const save = (...more: string[]) => kvadm("snapshot", "save", target, "--timeout", "8s", ...more);
+  const saved = await save("--allow-stale");
+  t.equal(saved.status, 0, saved.stderr);
   t.match(await save("--force"), { status: 3, stderr: /--allow-stale/ });
   t.match(saved.stderr, /no quorum is reachable: saving one node's state/);
   t.match(await kvadm("snapshot", "verify", target), { status: 0 });
