@@ -50,7 +50,8 @@ function youngMiB(startSteps: number): number {
       if (at % 5000 > 0) continue;
       await setImmediate();
       const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
-      peak = Math.max(peak, young.space_used_size + young.space_available_size);
+      // The empty half shows the capacity. Node 24 lets the other overflow while a full collection is pending.
+      peak = Math.max(peak, young.space_size - young.space_used_size - young.space_available_size);
     }
     console.log(Math.round(peak / 2 ** 20));`;
   return Number(execFileSync(process.execPath, ["--input-type=module", "--eval", script]));
