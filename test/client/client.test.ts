@@ -321,6 +321,23 @@ t.test("endpoints of two clusters are refused before any write, unless only one 
     }
 });
 
+t.test("a restored cluster that answers only after the first calls does not stop the client", async (t) => {
+  const { world, nodes } = threeNodes();
+  const restored = new FakeNode(world, "x1", 7501);
+  restored.clusterId.fill(9, 0, 16);
+  restored.isFrozen = true;
+  const client = world.client({ endpoints: [nodes[0].address, restored.address] });
+  await world.resolve(client.put("a", "1"));
+  restored.isFrozen = false;
+  await world.run(3000);
+  t.match(
+    client.contacts.find(({ address }) => address.port === 7501),
+    { obstacle: /restored cluster/ },
+  );
+  await t.resolves(world.resolve(client.put("a", "2")));
+  client.close();
+});
+
 t.test("a node of another cluster is not listened to", async (t) => {
   const { world, nodes } = threeNodes();
   const stranger = new FakeNode(world, "x1", 7501, 9);

@@ -343,11 +343,12 @@ export class Links implements LinkHandler {
       return this.#reject(node, link, "is not a kvd node");
     const isFirst = this.clusterId.length === 0;
     const standing = this.#cluster.onWelcome(reply, node, [...this.#directory.nodes()]);
-    // The survivor of a cluster that a restore has replaced has no leader, so it is no alternative.
+    // The survivor of a cluster that a restore has replaced has no leader, so it is no alternative. Nor is a restored
+    // cluster that answers after the check: by then, it may have replaced the one that answered first.
+    const areBothAlive =
+      nowMs < this.#checkUntilMs && reply.leader !== undefined && this.#directory.leader !== undefined;
     const isRival =
-      standing === "foreign"
-        ? reply.pending === undefined
-        : standing === "candidate" && reply.leader !== undefined && this.#directory.leader !== undefined;
+      standing === "foreign" ? reply.pending === undefined : standing === "candidate" && areBothAlive;
     if (this.#unchecked.delete(node) && isRival)
       this.ambiguity = `${node.endpoint} belongs to another cluster than the other endpoints; specify the endpoints of one cluster`;
     if (standing === "candidate") return this.#reject(node, link, RESTORED_CLUSTER);
