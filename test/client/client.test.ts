@@ -329,11 +329,9 @@ t.test("a restored cluster that answers only after the first calls does not stop
   const client = world.client({ endpoints: [nodes[0].address, restored.address] });
   await world.resolve(client.put("a", "1"));
   restored.isFrozen = false;
-  await world.run(3000);
-  t.match(
-    client.contacts.find(({ address }) => address.port === 7501),
-    { obstacle: /restored cluster/ },
-  );
+  await world.run(300);
+  const contact = client.contacts.find(({ address }) => address.port === 7501);
+  t.match(contact?.obstacle, { text: /restored cluster/ });
   await t.resolves(world.resolve(client.put("a", "2")));
   client.close();
 });
