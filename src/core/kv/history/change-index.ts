@@ -100,12 +100,12 @@ export class ChangeIndex {
     return undefined;
   }
 
-  /** Looks only at the first row from this place on, which must not be beyond the key's first change. */
+  /** Looks only at the first row from this place on, which must not be beyond the key's first change. Damage can hide that row. */
   #read(key: Uint8Array, from: number, place: RowPlace, budget?: WorkBudget): ChangeRecord | undefined {
     const body = this.#state.peekEventRow?.(place.revision, place.part);
     const found = body && findEvent(body, key, from);
     budget?.spend(PEEK_COST + (body?.length ?? 0) / BYTES_PER_WORK);
-    return found;
+    return found && isFirst(found, from) ? found : undefined;
   }
 
   /** Like `#read`, but a miss is certain. */

@@ -55,3 +55,24 @@ t.test("lookups in any order agree with a plain search, whatever the index has d
     { numRuns: 300 },
   );
 });
+
+t.test("a peek that damage has misdirected to a later change of the key is not trusted", async (t) => {
+  const key = text("a");
+  const rows = [1, 2].flatMap((revision) =>
+    cutEvents([{ key, revision, record: undefined, previousRevision: revision - 1 }]),
+  );
+  let isDamaged = false;
+  const state = {
+    eventRows(from: number) {
+      if (isDamaged) throw new Error("damaged");
+      return rows.slice(from - 1);
+    },
+    peekEventRow: () => encodeEvents(rows[1]?.events ?? []).subarray(ROW_HEADER_BYTES),
+  };
+  const newIndex = () => new ChangeIndex(state, new Bound(1e9));
+  const [index, budget] = [newIndex(), new WorkBudget(new Bound(Number.POSITIVE_INFINITY))];
+  t.equal(index.firstFrom(key, 1, 100, budget)?.revision, 1);
+  isDamaged = true;
+  t.throws(() => index.firstFrom(key, 1, 100, budget), /damaged/);
+  t.throws(() => newIndex().at(key, 1), /damaged/);
+});
