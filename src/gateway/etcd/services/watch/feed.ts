@@ -54,6 +54,7 @@ export class Feed {
       this.scope = scope;
       this.#skip = 0;
       this.recent = new RecentChanges(this.revision + 1, this.#api.port.bounds);
+      this.#backfill?.close();
       this.#backfill = undefined;
       this.#poll.abort();
     }
@@ -69,7 +70,9 @@ export class Feed {
     this.cursors.delete(cursor);
     this.#touched.delete(cursor);
     this.#index.remove(cursor.interval, cursor);
-    if (this.cursors.size === 0) this.#poll.abort();
+    if (this.cursors.size > 0) return;
+    this.#poll.abort();
+    this.#backfill?.close();
   }
 
   /** Requests progress up to a cluster revision, even if no watched key has changed. */
