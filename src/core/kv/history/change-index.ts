@@ -27,11 +27,12 @@ type RowPlace = Pick<EventRow, "revision" | "part">;
 /** A scan of the changes from one revision on. */
 interface Scan {
   readonly from: number;
-  /** The row of each key's first change, among the rows before `next`. */
+  /** The row of the first change of each key in [`low`, `high`), among the rows before `next`. */
   readonly places: Map<string, RowPlace>;
   next: RowPlace;
-  /** False once `places` has been emptied to stay within the bound. */
-  isWhole: boolean;
+  /** All keys, until the scan outgrows the bound. */
+  low: string;
+  high: string | undefined;
   bytes: number;
 }
 
@@ -52,18 +53,9 @@ export class ChangeIndex {
   /** The key's change at this revision, if there is one. */
   at(key: Uint8Array, revision: number, budget?: WorkBudget): ChangeRecord | undefined {
     // Most revisions have one row, and need no index.
-    let found = this.#scans.has(revision)
-      ? undefined
-      : this.#read(key, revision, { revision, part: 0 }, budget);
-    if (found === undefined) {
-      const scan = this.#use(revision);
-      const isOver = (): boolean => scan.next.revision > revision;
-      found = this.#search(key, scan, isOver, budget);
-      if (found === undefined && !scan.isWhole) {
-        scan.next = { revision, part: 0 };
-        found = this.#search(key, scan, isOver, budget);
-      }
-    }
+    const found =
+      (this.#scans.has(revision) ? undefined : this.#read(key, revision, { revision, part: 0 }, budget)) ??
+      this.#search(key, revision, ({ next }) => next.revision > revision, budget);
     return found?.revision === revision ? found : undefined;
   }
 
@@ -71,31 +63,36 @@ export class ChangeIndex {
   firstFrom(key: Uint8Array, from: number, work: number, budget: WorkBudget): ChangeRecord | undefined {
     if (work === 0 && !this.#scans.has(from)) return undefined;
     const end = budget.spent + work;
-    return this.#search(key, this.#use(from), () => budget.spent >= end, budget);
+    return this.#search(key, from, () => budget.spent >= end, budget);
   }
 
-  #search(key: Uint8Array, scan: Scan, isOver: () => boolean, budget?: WorkBudget): ChangeRecord | undefined {
+  #search(
+    key: Uint8Array,
+    from: number,
+    isOver: (scan: Scan) => boolean,
+    budget?: WorkBudget,
+  ): ChangeRecord | undefined {
     const name = keyText(key);
+    const scan = this.#use(from, name);
     const known = scan.places.get(name);
-    if (known !== undefined)
-      return this.#read(key, scan.from, known, budget) ?? this.#decode(key, scan.from, known);
-    if (isOver()) return undefined;
+    if (known !== undefined) return this.#read(key, from, known, budget) ?? this.#decode(key, from, known);
+    if (isOver(scan)) return undefined;
     budget?.spend(SEEK_COST);
     for (const { revision, part, events } of this.#rowsFrom(scan.next)) {
-      this.#makeRoom(scan);
+      this.#makeRoom(scan, name);
       const place = { revision, part };
       let found: ChangeRecord | undefined;
       for (const event of events) {
         budget?.spend(1 + (event.record?.value.length ?? 0) / BYTES_PER_WORK);
-        if (!isFirst(event, scan.from)) continue;
+        if (!isFirst(event, from)) continue;
         const passed = keyText(event.key);
-        if (scan.places.has(passed)) continue;
+        if (!covers(scan, passed) || scan.places.has(passed)) continue;
         scan.places.set(passed, place);
         this.#resize(scan, scan.bytes + ENTRY_BYTES + passed.length);
         if (passed === name) found = event;
       }
       scan.next = { revision, part: part + 1 };
-      if (found !== undefined || isOver()) return found;
+      if (found !== undefined || isOver(scan)) return found;
     }
     return undefined;
   }
@@ -119,36 +116,67 @@ export class ChangeIndex {
       if (row.revision > revision || row.part >= part) yield row;
   }
 
-  #use(from: number): Scan {
-    const next = { revision: from, part: 0 };
-    const scan = this.#scans.get(from) ?? { from, places: new Map(), next, isWhole: true, bytes: 0 };
-    this.#scans.delete(from);
+  /** A scan that does not cover the key starts over. After a key beyond its range, a list needs only later ones. */
+  #use(from: number, name: string): Scan {
+    const known = this.#scans.get(from);
+    if (known !== undefined && covers(known, name)) {
+      this.#scans.delete(from);
+      this.#scans.set(from, known);
+      return known;
+    }
+    if (known !== undefined) this.#drop(known);
+    const low = known === undefined || name < known.low ? "" : name;
+    const scan = {
+      from,
+      places: new Map(),
+      next: { revision: from, part: 0 },
+      low,
+      high: undefined,
+      bytes: 0,
+    };
     this.#scans.set(from, scan);
-    if (scan.bytes > 0) return scan;
     this.#resize(scan, SCAN_BYTES);
-    this.#makeRoom(scan);
+    this.#makeRoom(scan, name);
     return scan;
   }
 
-  /** A scan that is too large by itself starts a new stretch. Ranges are written and read in order, so lookups follow it. */
-  #makeRoom(current: Scan): void {
+  #makeRoom(current: Scan, name: string): void {
     while (this.#bytesMax.isExceededBy(this.#bytes)) {
       const [oldest = current] = this.#scans.values();
-      if (oldest === current) {
-        current.places.clear();
-        current.isWhole = false;
-        this.#resize(current, SCAN_BYTES);
-        return;
-      }
-      this.#resize(oldest, 0);
-      this.#scans.delete(oldest.from);
+      // The small scans of a list's own lookups must not evict its large one.
+      const isLarge = oldest.bytes - SCAN_BYTES > this.#bytesMax.max / 2;
+      if (oldest === current || isLarge) this.#narrow(oldest, name);
+      else this.#drop(oldest);
+      if (oldest === current) return;
     }
+  }
+
+  /** Keeps about half of the keys at most: those that a list reads next after `name`. */
+  #narrow(scan: Scan, name: string): void {
+    const ahead = [...scan.places.keys()].filter((passed) => passed >= name);
+    if (name > scan.low) scan.low = name;
+    // Sorting would stall the node. This is the median of keys that were written in order, and otherwise a random one.
+    if (ahead.length > scan.places.size / 2) scan.high = ahead[ahead.length >> 1];
+    for (const passed of scan.places.keys()) {
+      if (covers(scan, passed)) continue;
+      scan.places.delete(passed);
+      this.#resize(scan, scan.bytes - ENTRY_BYTES - passed.length);
+    }
+  }
+
+  #drop(scan: Scan): void {
+    this.#resize(scan, 0);
+    this.#scans.delete(scan.from);
   }
 
   #resize(scan: Scan, bytes: number): void {
     this.#bytes += bytes - scan.bytes;
     scan.bytes = bytes;
   }
+}
+
+function covers({ low, high }: Scan, name: string): boolean {
+  return name >= low && (high === undefined || name < high);
 }
 
 /** Whether a change is its key's first one from this revision on. */

@@ -17,8 +17,8 @@ export interface Standing {
 /**
  * Incrementally finds a key's state at a revision by locating its next change. It alternates between two searches:
  * backwards through the key's own changes, and forwards through all changes from the revision. The first is fast for a
- * key that rarely changes. The second is fast for one that changes often, and all keys share it, so a list reads each
- * change at most once.
+ * key that rarely changes. The second is fast for one that changes often, and all keys share it, so a list scans each
+ * change at most once for each range of keys that fits into the index (`change-index.ts`).
  */
 export class NextChange {
   readonly #events: EventReader;

@@ -49,7 +49,7 @@ t.test("lookups in any order agree with a plain search, whatever the index has d
         const first = all.find((one) => one.revision >= from && equalBytes(one.key, key));
         deepStrictEqual(index.firstFrom(key, from, work, budget) ?? first, first);
         deepStrictEqual(index.at(key, from), first?.revision === from ? first : undefined);
-        if (bytesMax === 1e9 && work === 30) deepStrictEqual(index.firstFrom(key, from, 1e9, budget), first);
+        if (work === 30) deepStrictEqual(index.firstFrom(key, from, 1e9, budget), first);
       }
     }),
     { numRuns: 300 },

@@ -1,7 +1,8 @@
 import { deepStrictEqual } from "node:assert/strict";
 import t from "tap";
-import { Bound } from "../../../../src/core/base/bounds.ts";
+import { BOUNDS, Bound } from "../../../../src/core/base/bounds.ts";
 import { replacesRecord } from "../../../../src/core/kv/history/change-record.ts";
+import { EventHistory } from "../../../../src/core/kv/history/event-history.ts";
 import { NextChange, type Standing } from "../../../../src/core/kv/history/next-change.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
 import { fc } from "../../../framework/fast-check.ts";
@@ -106,4 +107,26 @@ t.test("the keys of a list share one scan, however often and in whatever order t
   };
   t.equal(cost(200, false), cost(20, false), "rounds of updates cost the same");
   t.ok(cost(200, true) < 1.5 * 200 * keys.length, "at worst, each change is read about once");
+});
+
+t.test("the number of versions does not matter either if the keys outgrow the index", async (t) => {
+  const keys = Array.from({ length: 300 }, (_, index) => `k${1000 + index}`);
+  const costs = (versions: number, stride: number): number[] => {
+    const recorded = new Recorded();
+    const puts = keys.map((_, index) => put(`k${1000 + ((index * stride) % keys.length)}`, "x"));
+    for (let round = 0; round <= versions; round++)
+      for (let at = 0; at < puts.length; at += 10) recorded.apply(puts.slice(at, at + 10));
+    const marks = { revision: recorded.events.revision, compacted: 0, authors: { named: () => undefined } };
+    const events = new EventHistory(recorded.state, marks, {
+      ...BOUNDS,
+      changeIndexBytes: new Bound(10_000),
+    });
+    return [keys, keys, keys.slice(0, 1)].map((read) => {
+      const budget = new WorkBudget(new Bound(Number.POSITIVE_INFINITY));
+      const found = read.map((key) => new NextChange(events, text(key), keys.length).run(budget)?.last);
+      t.ok(found.every((last) => last !== undefined && last > 0 && last <= keys.length));
+      return budget.spent;
+    });
+  };
+  for (const stride of [1, 113]) t.same(costs(40, stride), costs(20, stride), "two lists and a get");
 });
