@@ -66,6 +66,11 @@ export class ChangeIndex {
     return this.#search(key, from, () => budget.spent >= end, budget);
   }
 
+  /** Releases the scans that begin at or before this revision. */
+  dropUpTo(revision: number): void {
+    for (const scan of this.#scans.values()) if (scan.from <= revision) this.#drop(scan);
+  }
+
   #search(
     key: Uint8Array,
     from: number,

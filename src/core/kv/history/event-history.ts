@@ -39,6 +39,8 @@ export class EventHistory implements EventReader {
   readonly #index: ChangeIndex;
   /** Caches the timestamp of the revision last looked up for a late removal. */
   #timed: { readonly revision: number; readonly wallMs: number | undefined } | undefined;
+  /** The index has been released up to this revision. */
+  #released = 0;
 
   /** The caller must keep `marks` in sync with `state`. */
   constructor(state: AppliedState, marks: EventMarks, bounds = BOUNDS) {
@@ -53,6 +55,12 @@ export class EventHistory implements EventReader {
 
   get compacted(): number {
     return this.#marks.compacted;
+  }
+
+  /** Frees what was cached about revisions that have been compacted since the last call. */
+  releaseCompacted(): void {
+    if (this.compacted > this.#released) this.#index.dropUpTo(this.compacted);
+    this.#released = this.compacted;
   }
 
   *events(from: number): Iterable<ChangeRecord> {

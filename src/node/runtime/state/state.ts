@@ -60,7 +60,7 @@ interface Loaded {
   readonly machine: Machine;
   /** An overlay of applied rows that are not yet on disk. */
   readonly overlay: Overlay;
-  readonly events: EventReader;
+  readonly events: EventHistory;
   readonly backlog: Backlog;
   readonly flusher: Flusher;
   readonly marks: FlushMarks;
@@ -335,7 +335,7 @@ export class State {
     batch: Batch | undefined,
     mustPause: MustPause,
   ): Pausable<readonly CommandOutcome[]> {
-    const { overlay, backlog, marks } = this.#loaded;
+    const { overlay, backlog, marks, events } = this.#loaded;
     // Do this first, because the checksum loads the whole value into the CPU cache in one pass.
     marks.add(backlog.next, value);
     const { effects, outcomes } = yield* this.#execute(value, batch, mustPause);
@@ -348,6 +348,7 @@ export class State {
       this.deleted.keyBytes += row.key.length;
       this.deleted.revision = Math.max(this.deleted.revision, row.revision);
     }
+    events.releaseCompacted();
     backlog.shift();
     return outcomes;
   }

@@ -76,3 +76,16 @@ t.test("a peek that damage has misdirected to a later change of the key is not t
   t.throws(() => index.firstFrom(key, 1, 100, budget), /damaged/);
   t.throws(() => newIndex().at(key, 1), /damaged/);
 });
+
+t.test("only the scans up to a revision are dropped", async (t) => {
+  const key = text("a");
+  const rows = [1, 2].flatMap((revision) =>
+    cutEvents([{ key, revision, record: undefined, previousRevision: revision - 1 }]),
+  );
+  const index = new ChangeIndex({ eventRows: (from) => rows.slice(from - 1) }, new Bound(1e9));
+  const budget = new WorkBudget(new Bound(Number.POSITIVE_INFINITY));
+  const found = (work: number) => [1, 2].map((from) => index.firstFrom(key, from, work, budget)?.revision);
+  t.same(found(100), [1, 2]);
+  index.dropUpTo(1);
+  t.same(found(0), [undefined, 2]);
+});

@@ -1,7 +1,8 @@
 import t from "tap";
 import { BALLOT_ZERO, ROOT_GROUP, type Slot, slot } from "../../../../src/core/base/ids.ts";
 import { OVERLAY_BYTES_MAX, VALUE_BYTES_MAX } from "../../../../src/core/base/limits.ts";
-import type { Batch } from "../../../../src/core/kv/command.ts";
+import type { Batch, Operation } from "../../../../src/core/kv/command.ts";
+import { ChangeIndex } from "../../../../src/core/kv/history/change-index.ts";
 import type { LogEntry } from "../../../../src/core/paxos/log/log-reader.ts";
 import type { Value } from "../../../../src/core/paxos/value.ts";
 import { State } from "../../../../src/node/runtime/state/state.ts";
@@ -216,4 +217,24 @@ t.test("a flush that is under way stops pausing once an operator waits for it", 
   t.equal(skipsPauses?.(), false);
   state.skipPausesTo(state.applied);
   t.equal(skipsPauses?.(), true);
+});
+
+t.test("the scans of the history are released when compaction advances", async (t) => {
+  const { state, run } = harness(1, 1);
+  const drops = t.capture(ChangeIndex.prototype, "dropUpTo", ChangeIndex.prototype.dropUpTo);
+  const operations: Operation[] = [
+    put("a", "1"),
+    put("a", "2"),
+    { kind: "compact", revision: 2 },
+    put("a", "3"),
+  ];
+  for (const [at, operation] of operations.entries()) {
+    state.add([{ slot: slot(at + 1), value: value() }]);
+    run({ ...BATCH, commands: [command(operation, { sequence: at + 1 })] });
+  }
+  t.equal(state.events.compacted, 2);
+  t.same(
+    drops().map(({ args }) => args),
+    [[2]],
+  );
 });
