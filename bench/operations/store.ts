@@ -87,6 +87,9 @@ export class Store {
   async fillLeases(count: number): Promise<number> {
     const existing = await this.reader.leases();
     await inLanes(times(Math.max(0, count - existing), Number), LANES * LANES, () => this.reader.grant());
+    // etcd lists only the leases that a member has applied. A linearizable read makes the leader catch up.
+    const leader = etcdDriver(this.contender.connect(await this.contender.cluster.leader()));
+    await leader.count("probe").finally(() => leader.close());
     return Math.max(count, existing);
   }
 }
