@@ -208,9 +208,10 @@ export class Groups {
   #revisionAfterLoss(id: GroupId, survived: number | undefined): number {
     const { past } = this.map;
     const { revision, wallMs } = this.home.state.machine;
-    const isRecorded =
-      survived !== undefined || past.length < PAST_MOVES_MAX || past.some(({ to }) => to === id);
-    const known = Math.max(revision, survived ?? 0, ...past.map(({ adoptedAt }) => adoptedAt));
+    // The moves out of lost groups each skip ahead. Counting them would add up to more than a later restore skips.
+    const adopted = past.filter(({ to }) => to === id).map(({ adoptedAt }) => adoptedAt);
+    const isRecorded = survived !== undefined || past.length < PAST_MOVES_MAX || adopted.length > 0;
+    const known = Math.max(revision, survived ?? 0, ...adopted);
     return revisionAfterLoss(Math.max(wallMs, this.#time.timeMs), isRecorded ? known : undefined);
   }
 

@@ -151,6 +151,27 @@ t.test("a group that was given up serves nothing when its members return, and re
   await t.resolves(awaitOrder(cluster), "every node has deleted the group");
 });
 
+t.test(
+  "the moves out of a lost group do not outrun a restore while the cluster's clock stands",
+  async (t) => {
+    const { cluster, client, ended, node, change, killMajority, lose } = await fiveNodes();
+    const prefixes = ["p/", "q/", "r/", "s/"];
+    const targets = ALL_HOME.map(() => ONE);
+    await change(() => prefixes.map((prefix) => ({ kind: "assign", prefix: textBytes(prefix), targets })));
+    await awaitMoves(cluster);
+    const { host } = node(1);
+    host.jumpWallClock(100_000);
+    await ended(client.put("ahead", "v"));
+    const restored = firstUnusedAt(host.wallMs() + 60_000, 0, CLUSTER_LATEST);
+    host.jumpWallClock(-100_000);
+    killMajority();
+    await lose(3);
+    await awaitMoves(cluster);
+    for (const prefix of prefixes)
+      t.ok((await ended(client.put(`${prefix}{0}`, "w"))).revision < restored, prefix);
+  },
+);
+
 t.test("a group that is only cut off has stopped serving before another one starts", async (t) => {
   const { cluster, client, ended, assign, lose } = await fiveNodes();
   await ended(assign(ONE));
