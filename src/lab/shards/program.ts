@@ -1,6 +1,7 @@
 import type { ClientSystem } from "../../client/calls/links.ts";
 import { Client } from "../../client/client.ts";
 import { present } from "../../core/base/assert.ts";
+import { BOUNDS } from "../../core/base/bounds.ts";
 import { hasCode } from "../../core/base/errors.ts";
 import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
 import { parseRequestId } from "../../core/calls/request-id.ts";
@@ -160,7 +161,11 @@ export class ShardProgram implements ClientProgram {
 
   #checkRefusal(what: string, thrown: unknown): void {
     const { code, message } = asRefusal(thrown).failure;
-    const isExplained = this.#options.hasFaults ? !MISUSES.includes(code) : HARMLESS.includes(code);
+    const { hasFaults, cluster } = this.#options;
+    // The workload alone can keep a queue of a few commands full.
+    const isQueueSmall = (cluster.bounds ?? BOUNDS).queuedCommands.max < BOUNDS.queuedCommands.max;
+    const isHarmless = HARMLESS.includes(code) || (code === "overloaded" && isQueueSmall);
+    const isExplained = hasFaults ? !MISUSES.includes(code) : isHarmless;
     demand(isExplained, "a valid request is not refused", () => `${what}: ${code}: ${message}`);
   }
 
