@@ -154,16 +154,13 @@ t.test("a group that was given up serves nothing when its members return, and re
 t.test(
   "the moves out of a lost group do not outrun a restore while the cluster's clock stands",
   async (t) => {
-    const { cluster, client, ended, node, change, killMajority, lose } = await fiveNodes();
+    const { cluster, client, ended, change, killMajority, lose } = await fiveNodes();
     const prefixes = ["p/", "q/", "r/", "s/"];
     const targets = ALL_HOME.map(() => ONE);
     await change(() => prefixes.map((prefix) => ({ kind: "assign", prefix: textBytes(prefix), targets })));
     await awaitMoves(cluster);
-    const { host } = node(1);
-    host.jumpWallClock(100_000);
-    await ended(client.put("ahead", "v"));
-    const restored = firstUnusedAt(host.wallMs() + 60_000, 0, CLUSTER_LATEST);
-    host.jumpWallClock(-100_000);
+    // The simulated clocks are before 2024, where the revision mark does not advance with time.
+    const restored = firstUnusedAt(Date.UTC(2024, 0) + 60_000, 0, CLUSTER_LATEST);
     killMajority();
     await lose(3);
     await awaitMoves(cluster);
