@@ -1,8 +1,13 @@
 "use strict";
-// This folder is CommonJS (see its package.json). That starts faster, and under module hooks, which tracers and
-// test runners preload, Node 20 does not run an ES module whose name has no extension.
+// This folder is CommonJS (see its package.json). That starts faster.
 const { existsSync } = require("node:fs");
 const { basename, join } = require("node:path");
+
+// An older Node would fail later, and with a stack trace.
+if (Number.parseInt(process.versions.node, 10) < 26) {
+  process.stderr.write(`kvd needs Node 26 or later, but ${process.execPath} is ${process.version}\n`);
+  process.exit(2);
+}
 
 /** Returns the path of a program below build/. Exits with one line of advice if it has not been built. */
 module.exports = (path) => {

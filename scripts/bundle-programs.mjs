@@ -1,5 +1,5 @@
 // Bundles the programs into a few files in build/programs: loading a thousand files one by one takes most of a second.
-// The output is CommonJS, because Node 20 cannot cache the bytecode of ES modules (see bin/code-cache.js).
+// The output is CommonJS, so that bin/code-cache.js can cache the bytecode of every function in advance.
 // The bundles contain the `devDependencies` that the programs import. They load the `dependencies` from node_modules.
 import {
   existsSync,

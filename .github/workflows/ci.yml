@@ -13,12 +13,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        node: [20, 22, 24, 26]
         shard: [1, 2, 3]
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
       # Tests mount file systems and make network namespaces, so they need root.
       - run: sudo env "PATH=$PATH" CI=true .ci/run --shard ${{ matrix.shard }}/3

@@ -53,7 +53,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci
       - name: Take tonight's seeds from the date
         run: date -u +DAY=%y%m%d | tee -a "$GITHUB_ENV"
@@ -69,7 +69,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - run: sudo .ci/install-programs --systems
       - run: npm ci
       - run: sudo env "PATH=$PATH" npm run check -- ${{ matrix.check }}
@@ -81,7 +81,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - run: sudo apt-get update && sudo apt-get install --yes debootstrap systemd-container
       - run: npm ci
       - run: sudo env "PATH=$PATH" npm run check -- first-hour
@@ -94,7 +94,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - run: sudo apt-get update && sudo apt-get install --yes debootstrap systemd-container ansible-core
       - run: npm ci
       - run: sudo env "PATH=$PATH" npm run check -- second-day
@@ -105,7 +105,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       # Ubuntu has neither MinIO nor a current rclone.
       - uses: mamba-org/setup-micromamba@v2
         with:
@@ -119,7 +119,7 @@ jobs:
     runs-on: ubuntu-24.04
     # These checks expect Debian's packages of etcd and Patroni.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     timeout-minutes: 120
     strategy:

@@ -63,7 +63,7 @@ export async function measureFloor(): Promise<Floor> {
 async function repeat(clock: Clock, step: () => Promise<void>): Promise<StepTimes> {
   const timesMs: number[] = [];
   const endMs = clock.nowMs() + SECONDS * 1000;
-  for (let nowMs = clock.nowMs(); nowMs < endMs; ) {
+  for (let nowMs = clock.nowMs(); nowMs < endMs;) {
     await step();
     const doneMs = clock.nowMs();
     timesMs.push(doneMs - nowMs);

@@ -25,7 +25,7 @@ async function listInPages(
   revision = 0,
 ): Promise<number> {
   const request = { ...rangeOf(prefix), revision, limit: PAGE_KEYS };
-  for (let bytes = 0; ; ) {
+  for (let bytes = 0; ;) {
     const { kvs, more, header } = await read(request);
     for (const { value } of kvs) bytes += value.length;
     if (!more) return bytes;

@@ -48,7 +48,7 @@ function clientOf(url: string, agent: Agent) {
     },
     async countPages(path: string): Promise<number> {
       let count = 0;
-      for (let next: string | null = path; next !== null; ) {
+      for (let next: string | null = path; next !== null;) {
         const page: Reply = await call(`GET ${next}`);
         count += page.count;
         next = page.next;

@@ -46,7 +46,7 @@ export async function libraryDriver({ addresses, keyFile }: Kvd): Promise<Driver
     restore: async (prefix, from) => sumOf((await client.restore({ prefix, from })).apply()),
     compact: (revision) => client.compact(revision),
     async leases() {
-      for (let count = 0, from = 1; ; ) {
+      for (let count = 0, from = 1; ;) {
         const { leases, more } = await client.leases({ from });
         count += leases.length;
         from = (leases.at(-1)?.id ?? 0) + 1;

@@ -77,7 +77,7 @@ export async function outageWhileBehind({ cluster }: Contender, megabytes: numbe
 async function putSingly(cluster: Cluster, count: number): Promise<void> {
   const { generator, system } = cluster;
   const window = { ...DEFAULT_LOAD, outstanding: 1, keys: 1, warmUpMs: 0, windowMs: 500 };
-  for (let puts = 0; puts < count; ) {
+  for (let puts = 0; puts < count;) {
     generator.send("window", { ...window, leader: system.endpoints[await cluster.leader()] as string });
     // START and END come before the result.
     for (let line = 0; line < 2; line++) await generator.read();

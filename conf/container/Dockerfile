@@ -1,7 +1,7 @@
 # One image for the daemon and its tools. From the repository's root:
 #   docker build -f conf/container/Dockerfile -t kvd .
-# NODE_IMAGE may be any Debian-based image with Node 20.19 or later and npm.
-ARG NODE_IMAGE=node:22-bookworm-slim
+# NODE_IMAGE may be any Debian-based image with Node 26 or later and npm.
+ARG NODE_IMAGE=node:26-bookworm-slim
 
 FROM ${NODE_IMAGE} AS build
 # Only this stage needs a compiler, for the storage engine.

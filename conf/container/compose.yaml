@@ -10,7 +10,7 @@ x-image: &image
     context: ../..
     dockerfile: conf/container/Dockerfile
     args:
-      NODE_IMAGE: ${NODE_IMAGE:-node:22-bookworm-slim}
+      NODE_IMAGE: ${NODE_IMAGE:-node:26-bookworm-slim}
 
 x-node: &node
   <<: *image

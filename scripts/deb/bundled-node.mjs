@@ -3,20 +3,12 @@ import { execFileSync } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 
-/** Every distribution with glibc has these, or offers libatomic, which Node needs from version 25 on. */
+/** Every distribution with glibc has these, or offers libatomic. */
 const COMMON_LIBRARY = /^(?:lib(?:c|m|dl|rt|pthread|gcc_s|stdc\+\+|atomic)|ld-linux[\w-]*)\.so\.\d+$/;
 /** The last numbers of GLIBC_2.36 and GLIBCXX_3.4.30, which Debian 12 has. */
 const DEBIAN_12 = { glibc: 36, glibcxx: 30 };
 /** By major version, the first month without fixes. */
-const END_OF_LIFE = {
-  20: "2026-05",
-  21: "2024-06",
-  22: "2027-05",
-  23: "2025-06",
-  24: "2028-05",
-  25: "2026-06",
-  26: "2029-05",
-};
+const END_OF_LIFE = { 26: "2029-05" };
 const LICENCES = ["LICENSE", "share/doc/nodejs/LICENSE", "share/doc/nodejs/copyright"];
 
 const outputOf = (program, ...words) =>
@@ -41,15 +33,14 @@ export function bundledNode(path) {
   const refusal = (why) =>
     new Error(
       `cannot bundle ${path}: ${why}. Name an official build of Node with --node or KVD_NODE, ` +
-        "or pass --node system for a package that depends on Debian's Node",
+        "or pass --node system for a package that depends on the system's Node",
     );
   if (!existsSync(path)) throw refusal("there is no such file");
   const question = "JSON.stringify([process.execPath, process.versions.node])";
   // The path may be the wrapper script of a version manager.
   const [executable, version] = JSON.parse(outputOf(path, "--print", question));
   const binary = realpathSync(executable);
-  if (version.localeCompare("20.19", "en", { numeric: true }) < 0)
-    throw refusal("kvd needs Node 20.19 or later");
+  if (Number.parseInt(version, 10) < 26) throw refusal("kvd needs Node 26 or later");
   const { loaders, libraries, glibc, glibcxx } = needsOf(binary);
   const rare = [
     ...loaders.filter((loader) => !/^\/lib(?:64)?\/ld-linux/.test(loader)),

@@ -16,7 +16,7 @@ const STAGE = join(ROOT, "build", "deb");
 const USAGE = `usage: npm run package:deb -- [OPTION...]
 
   --node FILE         the Node to bundle; by default KVD_NODE, or the Node that runs this script
-  --node system       bundle none, and depend on Debian's package nodejs
+  --node system       bundle none, and depend on a package nodejs of version 26 or later
   --tarball           also write the same files as a tarball, for other distributions
   --compression none  build and install faster, for tests; by default xz
   --revision N        the Debian revision; by default 1`;
@@ -209,7 +209,7 @@ function putControl() {
     Architecture: ARCHITECTURE,
     Maintainer: MAINTAINER,
     "Installed-Size": kib,
-    Depends: [...(NODE ? [] : ["nodejs (>= 20.19)"]), ...libraries, "systemd (>= 252)"].join(", "),
+    Depends: [...(NODE ? [] : ["nodejs (>= 26)"]), ...libraries, "systemd (>= 252)"].join(", "),
     Suggests: "age, rclone",
     Section: "database",
     Priority: "optional",

@@ -2,7 +2,7 @@
 //
 //   node reproduce.mjs kept-list | stale-cursor | half-changed-tree
 //
-// On the published binary of lmdb 3.5.9 a commit fails, or the process ends by a signal. Small pages only make that happen
+// On the published binary of lmdb 3.5.12 a commit fails, or the process ends by a signal. Small pages only make that happen
 // sooner. The last two cases read past the end of a page, so on some heaps they succeed; valgrind shows them always.
 // LMDB_PREBUILD can name another binary.
 import { mkdtempSync, rmSync } from "node:fs";

@@ -3,5 +3,3 @@
 const { setFlagsFromString } = process.getBuiltinModule("node:v8");
 
 setFlagsFromString("--max-inlined-bytecode-size-cumulative=200");
-// Later versions lack this flag.
-if (process.version.startsWith("v20.")) setFlagsFromString("--interrupt-budget=1000000");

@@ -31,7 +31,7 @@ export function makeScratch() {
 export function removeScratch(directory) {
   // A process may start another one just before it is killed, so look again until nothing is new.
   const killed = new Set();
-  for (let before = -1; killed.size > before; ) {
+  for (let before = -1; killed.size > before;) {
     before = killed.size;
     const pids = existsSync("/proc") ? readdirSync("/proc").map(Number).filter(Boolean) : [];
     for (const pid of pids) if (killIfOwn(pid, directory)) killed.add(pid);

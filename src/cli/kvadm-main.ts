@@ -12,18 +12,9 @@ const COMMON = {
   options: GLOBAL_OPTIONS,
 };
 
-/** Some Node 20 releases warn on every run that the curve used for backup encryption is experimental. That is just noise. */
-function hideCurveWarning(): void {
-  const printers = process.listeners("warning");
-  process.removeAllListeners("warning").on("warning", (warning) => {
-    if (!warning.message.includes("X25519")) for (const print of printers) print(warning);
-  });
-}
-
 /** The entry point of bin/kvadm. */
 export async function main(): Promise<void> {
   setSignalDefaults();
-  hideCurveWarning();
   const [argv, terminal] = [process.argv.slice(2), processTerminal(COMMON.name)];
   const code = await (runIfSimple(COMMON, argv, terminal) ??
     runProgram((await import("./kvadm.ts")).KVADM, argv, terminal));

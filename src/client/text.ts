@@ -6,9 +6,7 @@ import { misuse } from "./arguments/misuse.ts";
 
 /** A key or value, or anything that has a value: a record, an item of a range, a put, a lock's holder. */
 export type WithValue =
-  | Uint8Array
-  | { readonly value: Uint8Array }
-  | { readonly record: { readonly value: Uint8Array } };
+  Uint8Array | { readonly value: Uint8Array } | { readonly record: { readonly value: Uint8Array } };
 
 /** Like `WithValue`, but the value may be absent, as in a get reply, a watch event or a missing record. */
 export type MaybeWithValue =
@@ -50,8 +48,7 @@ export function json(source: MaybeWithValue): unknown {
 
 /** Infers the `Symbol.toStringTag` of a value or its parts. A conditional type on the value would reject generic callers. */
 export type Tagged<Tag> =
-  | { readonly [Symbol.toStringTag]: Tag }
-  | TaggedPart<TaggedPart<TaggedPart<never, Tag>, Tag>, Tag>;
+  { readonly [Symbol.toStringTag]: Tag } | TaggedPart<TaggedPart<TaggedPart<never, Tag>, Tag>, Tag>;
 type TaggedPart<Deeper, Tag> =
   | { readonly [name: string]: { readonly [Symbol.toStringTag]: Tag } | Deeper }
   | readonly ({ readonly [Symbol.toStringTag]: Tag } | Deeper)[];

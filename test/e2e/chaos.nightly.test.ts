@@ -17,7 +17,7 @@ t.test("chaos passes a sound cluster, and fails one whose counter jumps", { time
   t.same((await client.range({ prefix: "kvd-chaos/" })).items, [], "it leaves no key");
 
   const running = chaos("--duration", "4m", "-o", "json");
-  for (let key: Uint8Array | undefined; key === undefined; ) {
+  for (let key: Uint8Array | undefined; key === undefined;) {
     key = (await client.range({ prefix: "kvd-chaos/", timeoutMs: 60_000 })).items[0]?.key;
     if (key !== undefined) await client.modify(key, { op: "incr", argument: 1000 }, { timeoutMs: 60_000 });
   }

@@ -93,7 +93,6 @@ t.test("the etcd listener of one node", async (t) => {
     await watcher.create({ key });
     cluster.pause("n1");
     await t.rejects(watcher.next(), { code: "Unavailable", message: "etcdserver: server stopped" });
-    // The first `fetch` of a process on Node 20 never settles if a reset arrives while it compiles its parser.
     await t.rejects(once(get(`${url}/version`), "response"), { code: /^(ECONNRESET|EPIPE)$/ });
     cluster.resume("n1");
     await t.resolves(soon(currentRevision));

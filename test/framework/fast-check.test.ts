@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import t from "tap";
 
 const PROGRAM = `const { fc } = await import("${new URL("fast-check.js", import.meta.url)}");
-  console.log(fc.sample(fc.nat(), 5), fc.check(fc.property(fc.nat(), () => true)).seed);`;
+  console.log(await fc.sample(fc.nat(), { numRuns: 5 }), fc.readConfigureGlobal().seed);`;
 const drawn = (env = {}) =>
   execFileSync(process.execPath, ["--input-type=module", "-e", PROGRAM], { env, encoding: "utf8" });
 

@@ -1,5 +1,5 @@
 // biome-ignore lint/style/noRestrictedImports: this is the one place that seeds it
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 // The default is fixed, so that an old defect cannot fail an unrelated change.
 const seed = Number(process.env["PROPERTY_SEED"] || 1);

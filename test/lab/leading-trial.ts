@@ -136,7 +136,7 @@ export class LeadingTrial {
     const { host } = this.#cluster;
     const [ballots, endMs] = [this.#ballots.size, host.nowMs() + this.#stayMs];
     const beforeMs = await this.#medianMs();
-    for (let goodMs = host.nowMs(); goodMs < endMs; ) {
+    for (let goodMs = host.nowMs(); goodMs < endMs;) {
       const ms = await this.#medianMs();
       if (ms <= 2 * beforeMs) goodMs = host.nowMs();
       demand(
@@ -156,7 +156,7 @@ export class LeadingTrial {
   async #expectFewReturns(member: Member): Promise<void> {
     const { host, random } = this.#cluster;
     let outages = 0;
-    for (const endMs = host.nowMs() + 1.5 * this.#stayMs; host.nowMs() < endMs; ) {
+    for (const endMs = host.nowMs() + 1.5 * this.#stayMs; host.nowMs() < endMs;) {
       if (member.isServing) outages++;
       member.host.pause();
       await host.sleep(2_500);

@@ -27,9 +27,8 @@ t.test("every link of the packaged manual leads to a packaged file", async (t) =
 
 t.test("the build warns of an end-of-life Node version", async (t) => {
   const { endOfLifeWarning } = await script("bundled-node.mjs");
-  t.match(endOfLifeWarning("20.20.2", Date.parse("2026-05-02")), /no security fixes.*--node/);
-  t.equal(endOfLifeWarning("22.1.0", Date.parse("2026-05-02")), undefined);
-  t.match(endOfLifeWarning("22.1.0", Date.parse("2027-05-02")), /no security fixes/);
+  t.equal(endOfLifeWarning("26.1.0", Date.parse("2029-04-30")), undefined);
+  t.match(endOfLifeWarning("26.1.0", Date.parse("2029-05-02")), /no security fixes.*--node/);
 });
 
 t.test("the installation guide agrees with the build on which Node is bundled", async (t) => {

@@ -19,7 +19,7 @@ export async function firstResult<
   const variants: ReplyOptions[] = previous ? [] : [{ previous: true }];
   if (value === false) variants.push(...[...variants, {}].map((more) => ({ ...more, value: true })));
   let refusal: unknown;
-  for (let more: ReplyOptions | undefined; ; ) {
+  for (let more: ReplyOptions | undefined; ;) {
     try {
       const reply = await send(more === undefined ? options : { ...own, ...more });
       return {

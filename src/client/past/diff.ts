@@ -104,7 +104,7 @@ export class Diff implements AsyncIterable<Difference> {
       assert(body.kind === "history", "a range with `since` is answered with changes");
       return body;
     };
-    for (let next = revision === 0 ? undefined : read(first); next !== undefined; ) {
+    for (let next = revision === 0 ? undefined : read(first); next !== undefined;) {
       const { events, nextKey }: Awaited<typeof next> = await next;
       // Prefetch the next page while the caller consumes this one. Its error is ignored if the caller stops here.
       next = nextKey && read(nextKey);

@@ -20,7 +20,7 @@ export function countKeys(caller: Caller, options: CountOptions): Promise<CountR
       : sectionsOf(map.prefixes, interval).map((section) => sharesOf(map, section));
     const counts: CountReply[] = [];
     for (const section of sections)
-      for (let shares: readonly Share[] = section; shares.length > 0; ) {
+      for (let shares: readonly Share[] = section; shares.length > 0;) {
         const parts = await reader.read(shares, COUNT, false, options);
         counts.push(...parts.map(({ answered, count }) => ({ ...answered, count })));
         shares = shares.flatMap((share, index) => {

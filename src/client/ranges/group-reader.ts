@@ -115,7 +115,7 @@ export class GroupReader {
     const timesLeft = new Map<string, number | undefined>();
     const { pageKeys, pageKeyBytes } = this.#caller.bounds;
     const extent = { limit: pageKeys.max, bytesMax: pageKeyBytes.max, keysOnly: true };
-    for (let start = events[0]?.key; start !== undefined; ) {
+    for (let start = events[0]?.key; start !== undefined;) {
       const { body } = await this.#ask({ ...share, start, end: nextKey ?? share.end }, extent, how);
       for (const { key, timeLeftMs } of body.items) timesLeft.set(keyText(key), timeLeftMs);
       start = body.more ? (body.nextKey ?? keyAfter(body.items.at(-1)?.key ?? start)) : undefined;

@@ -56,7 +56,7 @@ export async function* rangePages(
   const { start, end } = intervalOf(options);
   const { prefix: _, ...others } = options;
   const whole = { ...others, start, ...(end && { end }) };
-  for (let page = await rangePage(caller, whole); ; ) {
+  for (let page = await rangePage(caller, whole); ;) {
     yield page;
     const last = page.items.at(-1);
     if (!page.more || last === undefined) return;
@@ -85,7 +85,7 @@ async function merged(
   const items: RangeItem[] = [];
   const answers: (Answered & FreshAnswer)[] = [];
   for (const [index, section] of sectionsOf(map.prefixes, intervalOf(options)).entries())
-    for (let start: Uint8Array | undefined = section.start; start !== undefined; ) {
+    for (let start: Uint8Array | undefined = section.start; start !== undefined;) {
       const shares = sharesOf(map, { ...section, start });
       const part = SHARE_MARGIN / shares.length;
       const limit = Math.min(extent.limit, bounds.pageKeys.max) - items.length + 1;
@@ -127,7 +127,7 @@ export async function throughMoves<Answer>(
   { timeoutMs = caller.timeoutMs, signal }: RequestOptions,
   read: () => Promise<Answer>,
 ): Promise<Answer> {
-  for (let movedSinceMs: number | undefined; ; ) {
+  for (let movedSinceMs: number | undefined; ;) {
     try {
       return await read();
     } catch (error) {

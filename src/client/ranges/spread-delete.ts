@@ -82,7 +82,7 @@ export class SpreadDelete {
   ): Promise<{ count: number; nextKey?: Uint8Array }> {
     const options = { ...this.#deadline.request, start, ...(end && { end }), keysOnly: true };
     // The pages need not show one state, and a shard move must not stop the delete.
-    for (let count = 0, from = start; ; ) {
+    for (let count = 0, from = start; ;) {
       const page = await rangePage(this.#caller, { ...options, start: from });
       this.#last = page;
       const next = page.items[limit - count];
@@ -94,7 +94,7 @@ export class SpreadDelete {
   }
 
   async #delete(interval: KeyInterval, extent: SpreadExtent): Promise<void> {
-    for (let left: readonly Section[] = [interval]; left.length > 0; ) {
+    for (let left: readonly Section[] = [interval]; left.length > 0;) {
       const { map } = await this.#shards.view(this.#deadline.request);
       const sections = left.flatMap((section) =>
         section.scope === undefined ? sectionsOf(map.prefixes, section) : section,

@@ -35,7 +35,7 @@ export class UsageTree {
   /** Adds usage to a folder or key and all its ancestors. */
   add(name: Uint8Array, usage: Usage): void {
     const text = keyText(name);
-    for (let branch: Branch | undefined = this.#root; branch !== undefined; ) {
+    for (let branch: Branch | undefined = this.#root; branch !== undefined;) {
       branch.usage = addUsage(branch.usage, usage);
       const { length }: string = branch.name;
       if (length >= text.length) break;

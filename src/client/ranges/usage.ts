@@ -75,7 +75,7 @@ async function readShare(
 ): Promise<Answered & FreshAnswer> {
   const consistency = consistencyOf(options, READ_NAMES.usage);
   let answered: (Answered & FreshAnswer) | undefined;
-  for (let cursor: UsageCursor = { kind: "keys", from: start }; ; ) {
+  for (let cursor: UsageCursor = { kind: "keys", from: start }; ;) {
     const question: Question<"range"> = {
       kind: "range",
       start,

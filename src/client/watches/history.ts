@@ -36,7 +36,7 @@ async function* walk(
     continueBefore((await revisionAt(caller, new Date(atMs), asked, consistency)).revision + 1);
   }
   const target = atKey(readTarget(options), key);
-  for (let told = 0; told < limit; ) {
+  for (let told = 0; told < limit;) {
     const page = { before, limit: Math.min(limit - told, EVENTS_PAGE_MAX), bytesMax: EVENTS_PAGE_BYTES_MAX };
     const question = { kind: "history", key, ...page, consistency } as const;
     const { events, more } = (await caller.ask(target, question, options)).body;

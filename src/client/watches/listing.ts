@@ -29,7 +29,7 @@ export function listLanes(source: WatchSource, lanes: readonly Lane[], options: 
 async function* listLane(source: WatchSource, lane: Lane, bytesMax: number, options: ListOptions): Listing {
   // Node warns of a leak when many lanes listen to one signal.
   const signal = AbortSignal.any([options.signal]);
-  for (let start = lane.from > 1 ? lane.start : undefined; start !== undefined; ) {
+  for (let start = lane.from > 1 ? lane.start : undefined; start !== undefined;) {
     const rest: Lane = { ...lane, start };
     const read = (): Promise<Page> => readPage(source, rest, bytesMax, { ...options, signal });
     const page = await throughOutages(read, source.timers, signal, (error, isFirst) => {

@@ -50,25 +50,11 @@ export class ProgramError extends Error {
  */
 export type Hint = PointInTimeHint | SourceHint | FileHint | ImportHint | MoveHint;
 type PointInTimeHint =
-  | "pointInTime"
-  | "rollBack"
-  | "anyState"
-  | "olderState"
-  | "earlier"
-  | "last"
-  | "generation";
+  "pointInTime" | "rollBack" | "anyState" | "olderState" | "earlier" | "last" | "generation";
 type SourceHint = "backup" | "scope" | "endpoints" | "etcdTls" | "etcdLogin" | "wrongLogin" | "noQuorum";
 type FileHint = "identity" | "authority" | "replace" | "oldAccess";
 type ImportHint =
-  | "format"
-  | "base64"
-  | "unchanged"
-  | "etcdDump"
-  | "lines"
-  | "header"
-  | "literal"
-  | "leased"
-  | "otherValue";
+  "format" | "base64" | "unchanged" | "etcdDump" | "lines" | "header" | "literal" | "leased" | "otherValue";
 type MoveHint = "etcdConfig" | "etcdutl" | "node" | "directory" | "wait" | "loseWrites" | "looser";
 
 export interface HintedError extends Error {

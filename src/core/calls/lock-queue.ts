@@ -206,7 +206,7 @@ export class LockQueue {
     const { key: newKey, aliases, leaseId, value, lastWriterReports, signal } = contender;
     const put = { previous: false, lifetime: { kind: "lease", leaseId } } as const;
     const range = aliases ?? { start: newKey, end: keyAfter(newKey) };
-    for (let own: RangeItem | undefined, holder: RangeItem | undefined; ; ) {
+    for (let own: RangeItem | undefined, holder: RangeItem | undefined; ;) {
       throwIfAborted(signal);
       const key = own?.key ?? newKey;
       const { succeeded, revision } = await this.#store.write(

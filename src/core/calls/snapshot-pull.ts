@@ -81,7 +81,7 @@ async function* inOrder(
   ask: (index: number) => Promise<Uint8Array>,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const asked: Promise<Uint8Array>[] = [];
-  for (let next = 0; next < count || asked.length > 0; ) {
+  for (let next = 0; next < count || asked.length > 0;) {
     while (next < count && asked.length < CHUNKS_ASKED_MAX) {
       const chunk = ask(next++);
       // Avoids an unhandled rejection if the consumer stops early.

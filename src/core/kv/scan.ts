@@ -18,7 +18,7 @@ export function* scan<Content extends object>(
   mustPause: MustPause,
 ): Scanned<Content> {
   let next = 0;
-  for (let start: Uint8Array | undefined = first; start !== undefined; ) {
+  for (let start: Uint8Array | undefined = first; start !== undefined;) {
     const stored: KnownKeys<Content> = read(start);
     start = undefined;
     for (const [key, content] of stored) {

@@ -146,7 +146,7 @@ export class SideLog {
   page(from: number): SidePage {
     const first = from || this.#newest;
     const entries: SideEntry[] = [];
-    for (let bytes = 0; bytes < PAGE_BYTES || entries.length < 2; ) {
+    for (let bytes = 0; bytes < PAGE_BYTES || entries.length < 2;) {
       const body = this.#entries.get(first + entries.length)?.body;
       if (body === undefined) break;
       entries.push(entryOf(body));

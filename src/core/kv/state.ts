@@ -19,8 +19,7 @@ export interface Lease {
 
 /** When a key expires: at a point in cluster time, or with its lease. */
 export type Expiry =
-  | { readonly kind: "ttl"; readonly expiresMs: number }
-  | { readonly kind: "lease"; readonly leaseId: number };
+  { readonly kind: "ttl"; readonly expiresMs: number } | { readonly kind: "lease"; readonly leaseId: number };
 
 /** A row that operations can modify. */
 export type StateRow = KeyRow | LeaseRow | ExpiryRow | PrincipalRow | TombstoneRow | EventRow;

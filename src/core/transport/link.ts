@@ -467,7 +467,7 @@ export class Link {
 
   #deliver(packet: Uint8Array, frames: number): DownReason | undefined {
     const { buffer, byteOffset } = packet;
-    for (let at = frames; at < packet.length && this.#state === "up"; ) {
+    for (let at = frames; at < packet.length && this.#state === "up";) {
       const end = frameEnd(packet, at);
       switch (packet[at]) {
         case FRAME_TYPE.whole:

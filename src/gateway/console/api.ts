@@ -278,7 +278,7 @@ export class Api {
     const path = pathOf("/v1/kv", { prefix, limit: 1, keys_only: true });
     const { revision } = await this.#json<{ revision: number }>(path);
     let isBegun = false;
-    for (let after = Math.max(0, revision - RECENT_REVISIONS); ; ) {
+    for (let after = Math.max(0, revision - RECENT_REVISIONS); ;) {
       try {
         for await (const watched of this.watch(prefix, `${after}`, signal)) {
           isBegun = true;
@@ -429,7 +429,7 @@ export class Api {
   }
 
   async *#pages<Name extends string, Row = Item>(first: string, name: Name): Pages<Row> {
-    for (let path: string | null = first; path !== null; ) {
+    for (let path: string | null = first; path !== null;) {
       const listing: Listing<Name, Row> = await this.#json(path);
       yield listing[name];
       path = listing.next;
@@ -536,7 +536,7 @@ function guardedStep(write: Write): readonly [compare: object, step: object] {
 /** Parses a response stream, yielding the complete server-sent events after each chunk. */
 async function* eventsOf({ body }: Response): Pages<Partial<Record<"event" | "id" | "data", string>>> {
   const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
-  for (let rest = ""; ; ) {
+  for (let rest = ""; ;) {
     // Without this timer, a connection whose peer has vanished would stay open for hours.
     const silence = setTimeout(() => void reader?.cancel(), SILENCE_MS);
     const chunk = (await reader?.read().finally(() => clearTimeout(silence)))?.value;

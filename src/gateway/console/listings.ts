@@ -7,8 +7,7 @@ export interface Stamp {
 }
 
 export type Author =
-  | { readonly kind: "principal"; readonly id: string }
-  | { readonly kind: "expiry" | "lease" | "anonymous" };
+  { readonly kind: "principal"; readonly id: string } | { readonly kind: "expiry" | "lease" | "anonymous" };
 
 /** A key's past state and how it has changed since. The stamp describes its last change. */
 export interface PastKey extends Stamp {

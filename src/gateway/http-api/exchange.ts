@@ -197,13 +197,11 @@ function contextOf(input: Input, request: Request, scope: RequestScope): Context
   const end = (): void => ending.abort();
   reply.raw.once("close", () => {
     requester.isOver = true;
-    // With the `signal` option, Node 20 never removes a listener that has outlived a garbage collection.
-    scope.stopping.removeEventListener("abort", end);
     gone.abort();
   });
   const timing: RequestOptions = { ...common, signal: gone.signal };
   if (scope.stopping.aborted) end();
-  scope.stopping.addEventListener("abort", end);
+  scope.stopping.addEventListener("abort", end, { signal: gone.signal });
   principal.whenRevoked(end, gone.signal);
   return {
     client: scope.client,

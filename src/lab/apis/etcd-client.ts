@@ -93,7 +93,7 @@ export class EtcdClient implements Api {
   }
 
   async *watch(prefix: string, from: number): AsyncGenerator<WatchEvent> {
-    for (let next = from; ; ) {
+    for (let next = from; ;) {
       try {
         for await (const event of this.#stream(prefix, next)) {
           yield event;

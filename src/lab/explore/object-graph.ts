@@ -72,7 +72,7 @@ class GraphWalk {
     }
     const numbers = view as unknown as ArrayLike<number>;
     this.#text += `${view.constructor.name}(`;
-    for (let start = 0; start < numbers.length; ) {
+    for (let start = 0; start < numbers.length;) {
       const value = numbers[start] as number;
       let end = start + 1;
       while (end < numbers.length && numbers[end] === value) end++;

@@ -12,8 +12,7 @@ export interface Delivery {
 }
 
 export type LessonEvent =
-  | Delivery
-  | { readonly kind: "timer"; readonly process: string; readonly timer: string };
+  Delivery | { readonly kind: "timer"; readonly process: string; readonly timer: string };
 
 /** An event for each running timer. */
 export function timerEvents(name: string, owner: Process): readonly LessonEvent[] {

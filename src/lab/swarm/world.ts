@@ -154,7 +154,7 @@ export class SwarmWorld {
   /** Runs until `ms` have passed or `isDone` holds. Throws the first failure. */
   async runFor(ms: number, isDone = (): boolean => false): Promise<void> {
     const untilMs = this.scheduler.nowMs + ms;
-    for (let atMs = this.scheduler.nowMs; atMs < untilMs && !isDone(); ) {
+    for (let atMs = this.scheduler.nowMs; atMs < untilMs && !isDone();) {
       atMs = Math.min(untilMs, atMs + POLL_MS);
       await this.scheduler.run(atMs, this.#options.settle);
     }

@@ -5,7 +5,7 @@ import { libc } from "../../system/io/kernel/libc.ts";
 import type { Log } from "../runtime/base/log.ts";
 
 /**
- * The size of each young-generation semi-space. Under load Node 20 would let them grow to 16 MiB, and Node 24 to 32 or
+ * The size of each young-generation semi-space. Under load Node would let them grow to 32 MiB or
  * more. Halving it saves no memory, because more buffers are then promoted.
  */
 const SEMI_SPACE_BYTES = 8 * 1024 * 1024;
@@ -26,7 +26,7 @@ export function warnOfMemoryLimit(log: Log): void {
   const numberIn = (file: string, pattern: RegExp): number =>
     Number(existsSync(file) ? pattern.exec(readFileSync(file, "utf8"))?.[1] : Number.NaN);
   const bytes = numberIn("/proc/self/limits", /^Max data size\s+(\d+)/m);
-  // From version 24 on, Node starts with more than 500 MB that count against the limit.
+  // Node starts with more than 500 MB that count against the limit.
   const usedBytes = 1024 * numberIn("/proc/self/status", /^VmData:\s+(\d+)/m);
   const advice =
     "under load the node may run out of memory and crash; raise ulimit -d, or LimitDATA= in its unit";
@@ -79,7 +79,7 @@ function followCollections(flag: string, wanted: () => number): void {
   new PerformanceObserver(adjust).observe({ type: "gc" });
 }
 
-/** From Node 24 on, the growth applies to buffers too. Doubling those of a burst of large values would take hundreds of MB. */
+/** The growth applies to buffers too. Doubling those of a burst of large values would take hundreds of MB. */
 function heapGrowthPercent(): number {
   const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
   const share = (heapBytes + Math.min(bufferBytes, PACING_BUFFER_BYTES_MAX)) / (heapBytes + bufferBytes);

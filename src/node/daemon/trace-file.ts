@@ -126,7 +126,7 @@ export class TraceFile {
   }
 
   async #write(bytes: Buffer): Promise<void> {
-    for (let offset = 0; offset < bytes.length; ) {
+    for (let offset = 0; offset < bytes.length;) {
       offset += await new Promise<number>((resolve, reject) => {
         write(this.#file, bytes, offset, bytes.length - offset, null, (error, written) =>
           error === null ? resolve(written) : reject(error),

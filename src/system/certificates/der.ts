@@ -24,7 +24,7 @@ export function elementAt(der: Buffer, at: number): Element {
 /** Returns an element's children, optionally filtered by `tag`. Throws like `elementAt`. */
 export function partsOf(der: Buffer, { start, end }: Element, tag?: number): readonly Element[] {
   const parts: Element[] = [];
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const part = elementAt(der, at);
     if (tag === undefined || part.tag === tag) parts.push(part);
     at = part.end;

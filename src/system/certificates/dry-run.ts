@@ -1,5 +1,5 @@
 import type { X509Certificate } from "node:crypto";
-import { Duplex, PassThrough } from "node:stream";
+import { duplexPair } from "node:stream";
 import { connect, createServer, type TLSSocket } from "node:tls";
 import { certificatesIn, isSignedBy } from "../io/certificates.ts";
 import { anchorOf, Trust } from "./trust.ts";
@@ -15,7 +15,7 @@ export function refusalOf(
 ): Promise<string | undefined> {
   const own = { cert: pem, key: pem };
   const trust = new Trust({ ...own, ca: authorities.join("") });
-  const [up, down] = [new PassThrough(), new PassThrough()];
+  const [serverSide, clientSide] = duplexPair();
   return new Promise<string | undefined>((resolve) => {
     const fail = ({ message }: Error): void => resolve(message);
     const judge = ({ authorized, authorizationError }: TLSSocket): void => {
@@ -28,10 +28,10 @@ export function refusalOf(
         );
     };
     const server = createServer(trust.serverOptions).on("tlsClientError", fail);
-    server.emit("connection", Duplex.from({ readable: up, writable: down }));
+    server.emit("connection", serverSide);
     const client = connect({
       ...own,
-      socket: Duplex.from({ readable: down, writable: up }),
+      socket: clientSide,
       ca: authorities.map((one) =>
         authorities.some((above) => isSignedBy(one, above)) ? `${one}` : anchorOf(one),
       ),

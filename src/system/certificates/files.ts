@@ -60,7 +60,7 @@ export function revocationListsIn(path: string): readonly Buffer[] {
     );
   }
   const lists: Buffer[] = [];
-  for (let rest = bytes; rest[0] === TAGS.sequence; ) {
+  for (let rest = bytes; rest[0] === TAGS.sequence;) {
     const { end } = elementAt(rest, 0);
     lists.push(rest.subarray(0, end));
     rest = rest.subarray(end);

@@ -54,7 +54,7 @@ class RevocationList {
     const { start = 0, end = 0 } = this.#parts.entries ?? {};
     this.#isIndirect = der.subarray(start, end).includes(OTHER_ISSUER);
     this.#offsets = new Uint32Array(2 * Math.ceil((end - start) / ENTRY_BYTES_MIN) + 1);
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const entry = elementAt(der, at);
       // An operator may specify a certificate by mistake. Its third sequence holds two timestamps.
       if (entry.tag !== TAGS.sequence || entry.end - at < ENTRY_BYTES_MIN - 2)

@@ -183,7 +183,7 @@ class Responses {
     } catch (error) {
       if (error instanceof EtcdError) throw error;
     } finally {
-      // The rest of the response may still be in flight. Node 24 silently gives up a connection after 1,000 frames for
+      // The rest of the response may still be in flight. Node silently gives up a connection after 1,000 frames for
       // streams that were reset, so later calls get a new one.
       if (frames.heldBytes > 0) this.#stream.session?.close();
       this.abandon(new NoAnswerError("Unavailable", `no answer from ${this.#url}: ${this.#loss}`));

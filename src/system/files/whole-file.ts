@@ -67,7 +67,7 @@ export class WholeFile {
   /** Replaces the first bytes. Later writes still append. */
   async rewriteStart(bytes: Uint8Array): Promise<void> {
     await this.#buffer.flush();
-    for (let at = 0; at < bytes.length; )
+    for (let at = 0; at < bytes.length;)
       at += (await local(this.#path, () => this.#part.write(bytes, at, bytes.length - at, at))).bytesWritten;
   }
 

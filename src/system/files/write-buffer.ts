@@ -12,7 +12,7 @@ export class WriteBuffer {
   }
 
   async write(bytes: Uint8Array): Promise<void> {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const part = bytes.subarray(at, at + BUFFER_BYTES - this.#length);
       this.#buffer.set(part, this.#length);
       this.#length += part.length;

@@ -123,7 +123,7 @@ class MessageReader {
 
   /** `bytes` starts with a length prefix. */
   #cut(bytes: Buffer): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const start = at + LENGTH_BYTES;
       const length = start <= bytes.length ? bytes.readUInt32LE(at) : 0;
       assert(length <= 2 * MESSAGE_BYTES_MAX, "both ends of a stream agree on where a message begins");

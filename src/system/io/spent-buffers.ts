@@ -11,7 +11,7 @@ let leastBytes = Number.POSITIVE_INFINITY;
 
 /**
  * Call for each piece of a bulk transfer, to free its garbage with cheap young collections. Node's sockets and ciphers
- * allocate a buffer per call, and V8 counts those against the limit of a tool's small heap. Node 24 and 26 reach that
+ * allocate a buffer per call, and V8 counts those against the limit of a tool's small heap. Node reaches that
  * limit before their own young collection is due, and would mark the whole heap every few megabytes.
  */
 export function collectSpentBuffers(): void {

@@ -36,7 +36,7 @@ export class HeldProcesses {
         found.set(each.pid, each);
     }
     // A child may be listed before its parent.
-    for (let before = -1; before < found.size; ) {
+    for (let before = -1; before < found.size;) {
       before = found.size;
       for (const each of all) if (found.has(each.parent)) found.set(each.pid, each);
     }

@@ -62,7 +62,7 @@ export class PacketReader {
       return this.#secrets.has(receiver) ? "(not sealed with its secret)" : "(sealed)";
     const frames = this.#acks.read(payload, 0);
     const texts = this.#acks.count === 0 ? [] : [`ack ..${this.#acks.highs[0]}`];
-    for (let at = frames; at >= 0 && at < payload.length; ) {
+    for (let at = frames; at >= 0 && at < payload.length;) {
       const end = frameEnd(payload, at);
       if (end < 0) return "(malformed)";
       const isPadding = payload[at] === FRAME_TYPE.ping && texts.at(-1) === "ping";

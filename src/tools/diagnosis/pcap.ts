@@ -48,7 +48,7 @@ export function* datagramsOf(file: Uint8Array): Generator<CapturedDatagram> {
   const linkBytes = LINK_BYTES.get(linkType);
   if (linkBytes === undefined)
     throw new Error(`link type ${linkType} is not supported: capture on an IP device`);
-  for (let at = FILE_HEADER_BYTES; at + RECORD_HEADER_BYTES <= file.length; ) {
+  for (let at = FILE_HEADER_BYTES; at + RECORD_HEADER_BYTES <= file.length;) {
     const fraction = view.getUint32(at + 4, isLittle) / (unit === MICROSECONDS ? 1e3 : 1e6);
     const wallMs = view.getUint32(at, isLittle) * 1000 + fraction;
     const start = at + RECORD_HEADER_BYTES;

@@ -10,16 +10,16 @@ import { until } from "../../framework/until.ts";
 import { FILES, SETTINGS } from "./settings.ts";
 
 const TOOLS = [
-  "@arethetypeswrong/cli@0.18.5",
-  "@types/node@20.19.43",
+  "@arethetypeswrong/cli@0.18.6",
+  "@types/node@26.6.13",
   "bun@1.5.0",
-  "deno@2.9.6",
+  "deno@2.9.10",
   "esbuild@0.28.2",
   "jest@30.5.2",
-  "pm2@7.0.4",
+  "pm2@7.1.5",
   "publint@0.3.25",
-  "typescript@5.9.3",
-  "vitest@3.2.7",
+  "typescript@7.1.2",
+  "vitest@5.1.2",
 ];
 const NAMES = [...Object.keys(SETTINGS), "types"];
 const USAGE = `npm run check -- applications [--only NAME]... [--tools DIR]

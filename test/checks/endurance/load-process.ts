@@ -95,7 +95,7 @@ async function runLoad(setup: LoadSetup): Promise<void> {
     };
     client.close();
     tell({ kind: "ended", end });
-    process.disconnect();
+    process.disconnect?.();
   };
 }
 

@@ -86,7 +86,7 @@ export class Comparison {
         kvd: await logIn(this.#kvd, name),
       })),
     );
-    for (const end = this.compared + count; this.compared < end; ) {
+    for (const end = this.compared + count; this.compared < end;) {
       const isManaging = random.isLucky(0.3);
       this.#user = random.isLucky(isManaging ? 0.85 : 0.1) ? root : random.pick(others);
       if (this.#user === root && random.isLucky(0.1)) await this.#both("Lease.LeaseGrant", requests.grant());

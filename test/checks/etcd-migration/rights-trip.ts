@@ -162,7 +162,7 @@ class Trip {
     const reports: object[][] = [];
     // etcd serves the watches of the past every 100 ms, so they go in batches.
     while (reports.length < last) {
-      // On Node 20, the etcd listener closes a connection after 1,000 cancelled calls.
+      // Node gives up a connection after 1,000 frames for canceled calls.
       const root = await this.#root(new GrpcClient(this.store.url, this.#site.security.tls));
       const length = Math.min(WATCHES_AT_ONCE, last - reports.length);
       const logs = Array.from(

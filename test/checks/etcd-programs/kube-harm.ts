@@ -27,7 +27,7 @@ export async function checkKubeHarm(site: Site): Promise<void> {
   const cluster = new Kubernetes(site, await KvdCluster.start(site));
   await cluster.begin();
   await compareManifests(cluster);
-  const draws = fc.sample(fc.noBias(fc.nat()), { seed: SEED, numRuns: 100 * ROUNDS });
+  const draws = await fc.sample(fc.noBias(fc.nat()), { seed: SEED, numRuns: 100 * ROUNDS });
   const pick = <Item>(items: readonly Item[]): Item => items[draws.pop()! % items.length]!;
   const pointsInTime: string[] = [];
   for (let round = 0; round < ROUNDS; round++) {
@@ -52,7 +52,7 @@ export async function checkKubeHarm(site: Site): Promise<void> {
 }
 
 async function compareManifests({ site, kvd, api }: Kubernetes): Promise<void> {
-  const texts = fc.sample(AWKWARD_TEXT, { seed: SEED, numRuns: 2_000 });
+  const texts = await fc.sample(AWKWARD_TEXT, { seed: SEED, numRuns: 2_000 });
   const names = ["0X1F", "0o644", "1e3", "1_0", "y", "No", ".inf", "-", "2031-05-17", "__proto__"];
   const data = Object.fromEntries(texts.map((text, index) => [names[index] ?? `k${index}`, text]));
   await api.ask("POST", `${CORE}/configmaps`, { metadata: { name: "awkward" }, data });

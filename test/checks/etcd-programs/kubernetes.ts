@@ -124,7 +124,7 @@ async function firstChanges(api: ApiServer, collection: string, list: KubeObject
 
 async function allPages(api: ApiServer, collection: string, first: KubeObject): Promise<KubeObject[]> {
   const objects: KubeObject[] = [];
-  for (let page = first; ; ) {
+  for (let page = first; ;) {
     objects.push(...(page.items ?? []));
     assert.equal(page.metadata.remainingItemCount ?? 0, OLD_OBJECTS - objects.length);
     if (page.metadata.continue === undefined) return objects;

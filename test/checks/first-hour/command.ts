@@ -15,7 +15,7 @@ get the latest write. Each Debian takes about fifteen minutes; by default both r
 
 With --by-hand it only boots the machines, says how to enter them, and waits for Ctrl-C.`;
 
-const BASES: Readonly<Record<string, string>> = { 12: "bookworm", 13: "trixie-bare" };
+const BASES: Readonly<Record<string, string>> = { 12: "bookworm", 13: "trixie" };
 
 const OPTIONS = { debian: TEXTS, "docs-only": FLAG, "by-hand": FLAG };
 

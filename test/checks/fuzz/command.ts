@@ -24,8 +24,8 @@ function heldBytes(): number {
 
 await runCheck(
   { usage: USAGE, options: { inputs: whole(1_000_000), seed: whole(1, 0) } },
-  ({ inputs, seed }) => {
-    const targets = openTargets();
+  async ({ inputs, seed }) => {
+    const targets = await openTargets();
     fuzz(targets, seed + 1, 20_000);
     const before = heldBytes();
     const { taken, failure } = fuzz(targets, seed, inputs, (done) => {

@@ -3,7 +3,7 @@ import { fuzz } from "./fuzz.ts";
 import { openTargets } from "./targets.ts";
 
 t.test("nothing that reads bytes from outside throws over damaged ones, and each takes some", async (t) => {
-  const targets = openTargets();
+  const targets = await openTargets();
   const { taken, failure } = fuzz(targets, 1, 10_000 * targets.length);
   t.equal(failure, undefined, failure ?? "nothing thrown");
   for (const [name, [took, given]] of taken) {

@@ -150,10 +150,10 @@ function decoderTarget(
   return { name, samples, run: (input) => typeof decode(input) !== "string" };
 }
 
-export function openTargets(): readonly Target[] {
-  const peers = fc.sample(message, SAMPLES).map((one) => encodePeer(0 as GroupId, one));
-  const requests = fc.sample(request, SAMPLES).map(encodeRequest);
-  const replies = fc.sample(reply, SAMPLES).map(encodeReply);
+export async function openTargets(): Promise<readonly Target[]> {
+  const peers = (await fc.sample(message, SAMPLES)).map((one) => encodePeer(0 as GroupId, one));
+  const requests = (await fc.sample(request, SAMPLES)).map(encodeRequest);
+  const replies = (await fc.sample(reply, SAMPLES)).map(encodeReply);
   return [
     endpointTarget("plain"),
     endpointTarget("encrypted"),
@@ -163,11 +163,11 @@ export function openTargets(): readonly Target[] {
     decoderTarget("messages of members", decodePeer, peers),
     decoderTarget("requests", decodeRequest, requests),
     decoderTarget("replies", decodeReply, replies),
-    decoderTarget("hellos", decodeHello, fc.sample(hello, SAMPLES).map(encodeHello)),
+    decoderTarget("hellos", decodeHello, (await fc.sample(hello, SAMPLES)).map(encodeHello)),
     decoderTarget(
       "answers to hellos",
       decodeHelloReply,
-      fc.sample(helloReply, SAMPLES).map(encodeHelloReply),
+      (await fc.sample(helloReply, SAMPLES)).map(encodeHelloReply),
     ),
   ];
 }

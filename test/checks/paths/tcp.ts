@@ -17,7 +17,7 @@ export class TcpServer {
   async listen(host: string): Promise<void> {
     const server = createServer({ noDelay: true }, (socket) => {
       socket.on("error", () => undefined);
-      socket.once("data", (first) => {
+      socket.once("data", (first: Buffer) => {
         const isBulk = first[0] === 1;
         const take = isBulk ? (bytes: Buffer) => this.#count(bytes) : answering(socket);
         take(first);

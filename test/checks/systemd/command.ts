@@ -10,7 +10,7 @@ As root: boots Debian, installs the package there and does what an operator does
 upgrade, remove, purge, move from etcd. It takes about five minutes, and prints its results at the end.
 
   KVD_SYSTEMD_ROOTS  where the Debian roots are kept between runs; by default ~/.cache/kvd-systemd
-  KVD_SYSTEMD_SUITE  trixie (the default, which also has Debian's Node) or bookworm (systemd 252)`;
+  KVD_SYSTEMD_SUITE  trixie (the default) or bookworm (systemd 252)`;
 
 const INSIDE = "systemd-run --quiet --wait --pipe --property RuntimeMaxSec=20min bash /kvd-test/inside.sh";
 

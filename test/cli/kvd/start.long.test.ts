@@ -134,7 +134,7 @@ t.test("kvd start tells the service manager when it listens and when it stops", 
   const child = execFile(process.execPath, [KVD, ...START, path], { env });
   t.teardown(() => child.kill("SIGKILL"));
   const until = async (pattern: RegExp): Promise<string> => {
-    for (let text = ""; ; ) {
+    for (let text = ""; ;) {
       for (const message of heard()) text += `${message}\n`;
       if (pattern.test(text) || child.exitCode !== null) return text;
       await new Promise((resolve) => setTimeout(resolve, 20));

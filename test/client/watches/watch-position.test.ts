@@ -62,7 +62,7 @@ t.test("a revision leads to the group that has a shard's next change", async (t)
 t.test("a lane advances only its own keys, and a cursor keeps every key's revision", async () => {
   const keys = ["a", "u", "z", ...Array.from({ length: 40 }, (_, index) => `u/${index}`)].map(text);
   const step = fc.record({ shards: fc.bigInt(1n, ALL_SHARDS), next: fc.integer({ min: 1, max: 6 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 6 }), (steps) => {
       let position: WatchPosition = sectionsOf([{ prefix }], EVERYTHING).map((section) => ({
         ...section,

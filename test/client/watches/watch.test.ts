@@ -81,7 +81,7 @@ function refusal(code: "no_leader" | "timeout" | "bad_request"): KvdError {
   return new KvdError(failure(code, "not_applied", code));
 }
 
-const settled = (): Promise<void> => new Promise(setImmediate);
+const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 t.test("a watch from now on settles where it begins, and then asks for what comes after", async (t) => {
   const { watch, asked } = begin();

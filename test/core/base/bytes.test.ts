@@ -26,7 +26,7 @@ t.test("bytes compare as unsigned values, and a prefix sorts first", async (t) =
 });
 
 t.test("the order of bytes agrees with that of their hexadecimal text", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(closeBytes, closeBytes, (left, right) => {
       const [leftText, rightText] = [toHex(left), toHex(right)];
       const expected = leftText < rightText ? -1 : leftText > rightText ? 1 : 0;
@@ -36,7 +36,7 @@ t.test("the order of bytes agrees with that of their hexadecimal text", async ()
 });
 
 t.test("arrays are equal exactly when their order says so", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(closeBytes, closeBytes, (left, right) => {
       return equalBytes(left, right) === (compareBytes(left, right) === 0);
     }),
@@ -44,7 +44,7 @@ t.test("arrays are equal exactly when their order says so", async () => {
 });
 
 t.test("concatenated parts can be sliced out again, and share no memory with the result", async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyBytes, { maxLength: 5 }), (parts) => {
       const joined = concatBytes(parts);
       let offset = 0;
@@ -70,7 +70,7 @@ t.test("a copy never shares memory with its source", async (t) => {
 });
 
 t.test("hexadecimal encoding round-trips", async () => {
-  fc.assert(fc.property(anyBytes, (value) => equalBytes(fromHex(toHex(value)) ?? bytes(99), value)));
+  await fc.assert(fc.property(anyBytes, (value) => equalBytes(fromHex(toHex(value)) ?? bytes(99), value)));
 });
 
 t.test("text that is not hexadecimal does not decode", async (t) => {
@@ -88,7 +88,7 @@ t.test("the end of a prefix is above every key that starts with it", async (t) =
 });
 
 t.test("a key lies in [prefix, end) exactly when it starts with the prefix", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(closeBytes, closeBytes, (prefix, key) => {
       const end = prefixEnd(prefix);
       const inRange = compareBytes(key, prefix) >= 0 && (end === undefined || compareBytes(key, end) < 0);

@@ -5,7 +5,7 @@ import { crc32Within } from "../../../src/core/base/crc32.ts";
 import { fc } from "../../framework/fast-check.ts";
 
 t.test("the checksum of a byte range matches zlib's", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.uint8Array({ minLength: 8, maxLength: 200 }),
       fc.nat(4),

@@ -25,7 +25,7 @@ const someRound = fc.oneof(
 );
 
 t.test("a ballot decomposes into its round and node", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(someRound, someNode, (round, node) => {
       const made = ballot(round, node);
       return Number.isSafeInteger(made) && isBallot(made) && roundOf(made) === round && nodeOf(made) === node;
@@ -34,7 +34,7 @@ t.test("a ballot decomposes into its round and node", async () => {
 });
 
 t.test("ballots are ordered by round, then by node, and no two nodes share one", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(someRound, someNode, someRound, someNode, (leftRound, leftNode, rightRound, rightNode) => {
       const expected = leftRound - rightRound || leftNode - rightNode;
       return Math.sign(ballot(leftRound, leftNode) - ballot(rightRound, rightNode)) === Math.sign(expected);

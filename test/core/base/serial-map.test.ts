@@ -9,7 +9,7 @@ const someKey = fc
   .map(([base, more]) => base + more);
 
 t.test("it behaves like a Map, even when keys collide", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(someKey, fc.boolean(), someKey), { size: "medium" }), (steps) => {
       const [serial, model] = [new SerialMap(), new Map<number, object>()];
       for (const [index, [key, isSet, asked]] of steps.entries()) {

@@ -57,7 +57,7 @@ t.test(
   "a transaction's counted size covers its encoded size, so its limit also bounds the message",
   async () => {
     const transaction = operation.filter((made) => made.kind === "txn");
-    fc.assert(
+    await fc.assert(
       fc.property(transaction, (made) => encodeOperation(made).length <= txnBytes(made) + 1),
       { numRuns: 300 },
     );

@@ -134,7 +134,7 @@ t.test("undo removes later changes completely, and keeps earlier ones", async (t
 const someKey = fc.string({ unit: fc.constantFrom("a", "b", "\xff"), minLength: 1, maxLength: 2 });
 
 t.test("a range read merges the slot's changes with the state, in byte order", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(someKey),
       fc.array(fc.tuple(someKey, fc.boolean())),

@@ -4,7 +4,7 @@ import { Heap } from "../../../src/core/kv/heap.ts";
 import { fc } from "../../framework/fast-check.ts";
 
 t.test("pop returns the minimum, whatever was pushed in between", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.option(fc.nat(50)), { maxLength: 80 }), (steps) => {
       const heap = new Heap<{ at: number }>((left, right) => left.at < right.at);
       const model: number[] = [];

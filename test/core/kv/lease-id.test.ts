@@ -20,7 +20,7 @@ t.test("every 64-bit id is stored exactly, and has a positive safe number", asyn
       ids.leaseId > 0 === (id !== 0n)
     );
   });
-  t.doesNotThrow(() => fc.assert(property));
+  await t.resolves(fc.assert(property));
 });
 
 t.test("ids that differ only in their high bits get different numbers", async (t) => {

@@ -6,7 +6,7 @@ import { fc } from "../../framework/fast-check.ts";
 import { result } from "../../framework/fixtures/arbitraries.ts";
 
 t.test("every result round-trips, and a truncated row is detected", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(result, fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }), (made, share) => {
       const writer = new FieldWriter();
       writeResult(writer, made);

@@ -25,7 +25,7 @@ function pinning(part: unknown): unknown {
 }
 
 t.test("a retained result is an equal copy that pins no other memory", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(result, (made) => {
       const owned = ownedResult(pinning(made) as Result);
       deepStrictEqual(owned, made);
@@ -44,7 +44,7 @@ function entriesOf(answers: readonly StepAnswer[]): number {
 }
 
 t.test("all values in a result count", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(result, (made) => {
       const bytes = arraysOf(made).reduce((sum, part) => sum + part.length, 0);
       const answers = made.kind === "txn" ? entriesOf(made.answers) : 0;

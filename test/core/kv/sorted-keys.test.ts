@@ -7,7 +7,7 @@ const someText = fc.constantFrom("", "\x00", "a", "aa", "b", "\x7f", "\x80", "\x
 const someStep = fc.record({ text: someText, adds: fc.boolean(), asks: fc.boolean(), start: someText });
 
 t.test("keys are returned in order and once each, after any additions and removals", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(someStep, { maxLength: 60 }), (steps) => {
       const present = new Set<string>();
       const keys = new SortedKeys((text) => present.has(text));

@@ -132,7 +132,7 @@ t.test("a page respects its limits, and the next one continues from there", asyn
     },
   });
   const sizes: number[] = [];
-  for (let from = 1; from < 3000; ) {
+  for (let from = 1; from < 3000;) {
     const [page] = messagesOf(bench.receive(3, prepare(b(2, 3), from)), "promise");
     sizes.push(page?.reports.length ?? 0);
     from = page?.next ?? 3000;

@@ -339,7 +339,7 @@ export class Cluster {
       );
     } else if (message.kind === "accepted") {
       for (const at of message.slots) {
-        const isHeld = (image.entries.get(at)?.ballot ?? -1) >= message.ballot;
+        const isHeld: boolean = (image.entries.get(at)?.ballot ?? -1) >= message.ballot;
         const isChosen = this.oracle.chosen.has(at);
         assert(isHeld || isChosen, `I8: n${node.id} sent an accepted for slot ${at} before it was on disk`);
       }
@@ -371,12 +371,12 @@ export class Cluster {
   }
 
   run(durationMs: number): void {
-    for (const endMs = this.nowMs + durationMs; this.nowMs < endMs; ) this.step();
+    for (const endMs = this.nowMs + durationMs; this.nowMs < endMs;) this.step();
   }
 
   /** Runs until `isDone`, at most `limitMs`; false when the time was up. */
   runUntil(isDone: () => boolean, limitMs: number): boolean {
-    for (const endMs = this.nowMs + limitMs; this.nowMs < endMs; ) {
+    for (const endMs = this.nowMs + limitMs; this.nowMs < endMs;) {
       if (isDone()) return true;
       this.step();
     }

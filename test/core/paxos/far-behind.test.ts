@@ -107,7 +107,7 @@ t.test("a candidate recovers many votes one window at a time, and serves only af
     (at): SlotReport => ({ kind: "accepted", slot: s(at), ballot: LEADER, value: batch(`v${at}`) }),
   );
   const rounds: string[][] = [];
-  for (let from: number | undefined = 1; from !== undefined; ) {
+  for (let from: number | undefined = 1; from !== undefined;) {
     t.notOk(bench.replica.view(bench.nowMs).serving);
     const reports = votes.slice(from - 1, from + 1);
     const page = { from: s(from), next: s(from + reports.length), end: s(6), learned: s(1), firstKept: s(1) };

@@ -57,7 +57,7 @@ class Run {
 
   go(): void {
     for (const node of this.cluster.nodes) node.start();
-    for (const endMs = this.cluster.nowMs + RUN_MS; this.cluster.nowMs < endMs; ) {
+    for (const endMs = this.cluster.nowMs + RUN_MS; this.cluster.nowMs < endMs;) {
       for (const node of this.cluster.nodes) this.#disturb(node);
       this.cluster.step();
     }
@@ -99,7 +99,7 @@ class Run {
     for (const notice of effects.notices) {
       if (notice.kind !== "became-leader") continue;
       for (const [other, { ballot, untilMs }] of this.#held) {
-        const isRival = other !== node.id && ballot < notice.ballot && untilMs > nowMs;
+        const isRival: boolean = other !== node.id && ballot < notice.ballot && untilMs > nowMs;
         assert(!isRival, `I26: n${node.id} leads at ${notice.ballot}, and n${other} relies on ${ballot}`);
       }
     }

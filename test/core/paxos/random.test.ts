@@ -97,7 +97,7 @@ class Run {
 
   chaos(): void {
     for (const node of this.cluster.nodes) node.start();
-    for (const endMs = this.cluster.nowMs + CHAOS_MS; this.cluster.nowMs < endMs; ) {
+    for (const endMs = this.cluster.nowMs + CHAOS_MS; this.cluster.nowMs < endMs;) {
       for (const node of this.cluster.nodes) this.#disturb(node);
       this.#work();
       this.cluster.step();

@@ -104,7 +104,7 @@ t.test("a member catches up on 100,000 missed slots page by page", async (t) => 
   cluster.runUntil(() => cluster.leader !== undefined, 3000);
   const absent = cluster.nodes.find((node) => node !== cluster.leader);
   absent?.crash();
-  for (let proposed = 0; proposed < 100_000; ) {
+  for (let proposed = 0; proposed < 100_000;) {
     if (cluster.leader?.propose(batch(`${proposed}`).bytes) === true) proposed++;
     else cluster.step();
   }

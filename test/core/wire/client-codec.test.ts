@@ -14,7 +14,7 @@ import { survivesDamage } from "../../framework/fixtures/hostile-bytes.ts";
 
 t.test("every request round-trips", async (t) => {
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(request, (request) => {
       seen.add(request.kind);
       const payload = encodeRequest(request);
@@ -28,7 +28,7 @@ t.test("every request round-trips", async (t) => {
 
 t.test("every reply round-trips", async (t) => {
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(reply, (reply) => {
       seen.add(reply.body.kind);
       const payload = encodeReply(reply);
@@ -41,8 +41,8 @@ t.test("every reply round-trips", async (t) => {
 });
 
 t.test("corrupt requests and replies are refused without throwing", async (t) => {
-  survivesDamage(t, decodeRequest, fc.sample(request, { numRuns: 300 }).map(encodeRequest));
-  survivesDamage(t, decodeReply, fc.sample(reply, { numRuns: 300 }).map(encodeReply));
+  survivesDamage(t, decodeRequest, (await fc.sample(request, { numRuns: 300 })).map(encodeRequest));
+  survivesDamage(t, decodeReply, (await fc.sample(reply, { numRuns: 300 })).map(encodeReply));
 });
 
 t.test("a write may name no principal that is too long for its binding", async (t) => {

@@ -4,7 +4,7 @@
 #   base.sh bookworm           Debian 12, without Node
 #   base.sh bookworm-rclone    Debian 12, with what an off-site backup needs
 #   base.sh bookworm-ssh       Debian 12, with what Ansible needs to manage it
-#   base.sh trixie-bare        Debian 13, without Node
+#   base.sh trixie        Debian 13, without Node
 #   base.sh trixie             Debian 13, with Debian's own Node
 #   base.sh trixie-containerd  Debian 13, with what a node of Kubernetes needs
 #
@@ -21,14 +21,13 @@ complain() {
 }
 
 case $SUITE in
-  trixie) packages=systemd,systemd-sysv,dbus,procps,nodejs ;;
-  bookworm | trixie-bare) packages=systemd,systemd-sysv,dbus,procps ;;
+  bookworm | trixie) packages=systemd,systemd-sysv,dbus,procps ;;
   bookworm-rclone) packages=systemd,systemd-sysv,dbus,procps,age,rclone ;;
   bookworm-ssh) packages=systemd,systemd-sysv,dbus,procps,openssh-server,python3,python3-apt,sudo,xz-utils ;;
   trixie-containerd)
     packages=systemd,systemd-sysv,dbus,procps,curl,openssl,iproute2,iptables,nftables
     packages=$packages,containerd,runc,containernetworking-plugins,busybox-static ;;
-  *) complain "there are bookworm, bookworm-rclone, bookworm-ssh, trixie-bare, trixie and trixie-containerd, not '$SUITE'" ;;
+  *) complain "there are bookworm, bookworm-rclone, bookworm-ssh, trixie and trixie-containerd, not '$SUITE'" ;;
 esac
 if [ ! -d "$BASE" ]; then
   command -v debootstrap > /dev/null || complain "debootstrap is missing: apt-get install debootstrap"

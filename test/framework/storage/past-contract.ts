@@ -206,7 +206,7 @@ export class PastStore {
   /** Counts in the smallest iterations, and in several requests. */
   countAt(revision: number, Count: typeof PastCount | typeof RecentCount = PastCount, workMax = 5): number {
     let keys = 0;
-    for (let start: Uint8Array | undefined = EMPTY_BYTES; start !== undefined; ) {
+    for (let start: Uint8Array | undefined = EMPTY_BYTES; start !== undefined;) {
       const count: PastCount | RecentCount = new Count(this.#source(), {
         ...EVERY_KEY,
         start,

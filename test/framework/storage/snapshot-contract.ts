@@ -636,7 +636,7 @@ function add(from: Storage, receiver: SnapshotReceiver, index: number): Promise<
 
 async function addAll(from: Storage, receiver: SnapshotReceiver): Promise<void> {
   const added: Promise<void>[] = [];
-  for (let index = receiver.nextMissing(0); index < (receiver.manifest?.chunks ?? 0); ) {
+  for (let index = receiver.nextMissing(0); index < (receiver.manifest?.chunks ?? 0);) {
     added.push(add(from, receiver, index));
     index = receiver.nextMissing(index);
   }

@@ -30,7 +30,7 @@ t.test("any bytes survive being shown and edited, and kvcli reads the same escap
     [unescaped(escaped(given)), parseKey(escaped(given), "escaped"), valueBytes(editableText(given))].every(
       (back) => equalBytes(back, given),
     );
-  fc.assert(fc.property(pieces.map(concatBytes), survives), { numRuns: 1_000 });
+  await fc.assert(fc.property(pieces.map(concatBytes), survives), { numRuns: 1_000 });
   t.equal(escaped(bytes("a\u202eb")), "a\\xe2\\x80\\xaeb", "nothing invisible is shown as it is");
   t.strictSame(valueText(bytes("a\r\nb")), { text: "a\\x0d\nb", isEscaped: true });
   t.strictSame(valueText(bytes("é\\x00\n")), { text: "é\\x00\n", isEscaped: false });

@@ -17,12 +17,7 @@ import type { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 
 /** A fault of the simulated store, made once in the second half of the history. */
 export type CallFault =
-  | "none"
-  | "doubled-modify"
-  | "split-put-all"
-  | "ignored-condition"
-  | "lost-range"
-  | "stale-read";
+  "none" | "doubled-modify" | "split-put-all" | "ignored-condition" | "lost-range" | "stale-read";
 
 const KINDS: readonly ChangeKind[] = [
   "put",

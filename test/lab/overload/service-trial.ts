@@ -126,7 +126,7 @@ export class ServiceTrial {
     const { host, trace } = this.#cluster;
     trace.add("lab", "fault", fault);
     this.#oracle.onFault(fault, copyingMs);
-    for (let leftMs = forMs; leftMs > 0 || !this.#oracle.isServed; ) {
+    for (let leftMs = forMs; leftMs > 0 || !this.#oracle.isServed;) {
       await host.sleep(POLL_MS);
       this.#oracle.check();
       if (this.#oracle.isServed) leftMs -= POLL_MS;

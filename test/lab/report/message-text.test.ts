@@ -12,7 +12,7 @@ import { message } from "../../framework/fixtures/message-arbitraries.ts";
 import { step } from "../../framework/fixtures/steps.ts";
 
 const OPTIONS = { node: "n1", crypto: new SystemCrypto() };
-const [STEP] = fc.sample(step, { numRuns: 1 });
+const [STEP] = await fc.sample(step, { numRuns: 1 });
 
 function recorded(message: Message): JsonObject {
   if (STEP === undefined) throw new Error("no step");
@@ -22,7 +22,7 @@ function recorded(message: Message): JsonObject {
 
 t.test("every message has a short text with its kind and without missing fields", async (t) => {
   const kinds = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(message, (message) => {
       const text = messageText(recorded(message));
       kinds.add(message.kind);
@@ -38,7 +38,7 @@ t.test("every message has a short text with its kind and without missing fields"
 t.test("a record from elsewhere may lack anything", async (t) => {
   const hostile = fc.dictionary(fc.string(), fc.jsonValue() as fc.Arbitrary<Json>);
   const kind = fc.constantFrom("promise", "accept", "accepted", "chosen", "heartbeat-ack", "toString", "");
-  fc.assert(
+  await fc.assert(
     fc.property(hostile, kind, (fields, kind) => typeof messageText({ ...fields, kind }) === "string"),
     { numRuns: 300 },
   );

@@ -10,7 +10,7 @@ const names = (nodes: number): readonly string[] => [
 
 t.test("no row is wider than it may be, and nothing of a line is lost", async (t) => {
   const lines = fc.array(fc.array(fc.stringMatching(/^[a-z0-9#<]{1,40}$/), { minLength: 1, maxLength: 12 }));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 7 }),
       fc.integer({ min: 80, max: 260 }),

@@ -50,7 +50,7 @@ function youngMiB(startSteps: number): number {
       if (at % 5000 > 0) continue;
       await setImmediate();
       const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
-      // The empty half shows the capacity. Node 24 lets the other overflow while a full collection is pending.
+      // The empty half shows the capacity. V8 lets the other overflow while a full collection is pending.
       peak = Math.max(peak, young.space_size - young.space_used_size - young.space_available_size);
     }
     console.log(Math.round(peak / 2 ** 20));`;

@@ -30,7 +30,7 @@ class ManualTime implements Timers {
   }
 
   pass(ms: number): void {
-    for (const endMs = this.#nowMs + ms; this.#nowMs < endMs; ) {
+    for (const endMs = this.#nowMs + ms; this.#nowMs < endMs;) {
       this.#nowMs += 100;
       for (const timer of this.#repeated) {
         if (timer.dueMs > this.#nowMs) continue;

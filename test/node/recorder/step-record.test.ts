@@ -51,7 +51,7 @@ const IDLE: Step = {
 
 t.test("every step is a line that parses back to what was recorded, and is bounded", async (t) => {
   const trace = new StepTrace(OPTIONS);
-  fc.assert(
+  await fc.assert(
     fc.property(step, (step) => {
       const text = trace.encode(step, 12.3456789);
       if (text === undefined) return;

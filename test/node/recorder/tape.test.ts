@@ -41,7 +41,7 @@ const { record } = fc.letrec<{ record: object; value: unknown }>((tie) => ({
 
 t.test("a block gives back any plain data", async () => {
   const holds = fc.property(fc.array(record), (records) => deepStrictEqual(read(written(records)), records));
-  fc.assert(holds, { numRuns: 400 });
+  await fc.assert(holds, { numRuns: 400 });
 });
 
 t.test("only the bytes of memberships are recorded", async (t) => {

@@ -66,7 +66,7 @@ t.test("every message survives both codecs, and protobufjs reads the same from i
         fromJson(name, theirJson, 1000),
       ].every((copy) => encode(name, copy).equals(bytes));
     });
-    t.doesNotThrow(() => fc.assert(property, { numRuns: 10 }), name);
+    await t.resolves(fc.assert(property, { numRuns: 10 }), name);
   }
 });
 
@@ -80,7 +80,7 @@ t.test("damaged bytes are decoded, or refused as an invalid argument", async (t)
       return error instanceof EtcdError && error.code === "InvalidArgument";
     }
   });
-  t.doesNotThrow(() => fc.assert(property));
+  await t.resolves(fc.assert(property));
 });
 
 t.test("a transaction with too many parts or levels is refused", async (t) => {

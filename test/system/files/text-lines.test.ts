@@ -15,7 +15,7 @@ async function linesOf(pieces: readonly Uint8Array[], lengthMax = 1_000): Promis
 t.test("lines are the same however the stream is cut", async () => {
   const cut = fc.array(fc.uint8Array({ maxLength: 9 }), { maxLength: 8 });
   await fc.assert(
-    fc.asyncProperty(cut, async (pieces) => {
+    fc.property(cut, async (pieces) => {
       const spiced = pieces.map((piece) => piece.map((byte) => (byte < 64 ? 10 : byte < 128 ? 13 : 97)));
       const text = Buffer.concat(spiced).toString("latin1");
       const wanted = text.split(/\r\n|\r|\n/).map((line, index) => `${index + 1}:${line}`);

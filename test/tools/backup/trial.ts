@@ -81,7 +81,7 @@ export class BackupTrial {
   async run(): Promise<void> {
     await this.#replaceCluster(undefined, emptyModel());
     await this.#backUp();
-    for (const left = new Set(FAULTS); left.size > 0; ) {
+    for (const left = new Set(FAULTS); left.size > 0;) {
       const fault = this.#random.pick([...left]);
       left.delete(fault);
       await this.#write();

@@ -81,6 +81,6 @@ t.test("it objects to a sample only if the lab's checker finds no order for the 
     verdicts.add(`${kind} ${found !== undefined}`);
     return found === undefined || kind === "impossible";
   });
-  fc.assert(holds, { numRuns: 1500 });
+  await fc.assert(holds, { numRuns: 1500 });
   t.ok(verdicts.has("impossible true") && verdicts.has("linearizable false"));
 });

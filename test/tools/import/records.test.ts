@@ -99,7 +99,7 @@ t.test("any entry comes back from its line", async (t) => {
     fc.integer({ min: 100, max: 1e9 }).map((ttlMs): LifetimeOptions => ({ ttlMs })),
     fc.integer({ min: 1 }).map((leaseId): LifetimeOptions => ({ leaseId })),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array(), fc.uint8Array(), lifetime, (key, value, lives) => {
       const line = lineOfEntry([key, value, lives]);
       const entry = read(line)[0];

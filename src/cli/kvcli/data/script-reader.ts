@@ -134,7 +134,7 @@ export class ScriptReader {
 
   #quoted(quote: string): Uint8Array {
     const parts: Uint8Array[] = [];
-    for (this.#at++; !this.isAtEnd; ) {
+    for (this.#at++; !this.isAtEnd;) {
       const character = String.fromCodePoint(this.#text.codePointAt(this.#at) ?? 0);
       this.#at += character.length;
       if (character === quote) return Buffer.concat(parts);

@@ -49,7 +49,7 @@ export function fastCall(
 
 /** Moves the command before the global options with values that precede it. */
 function withCommandFirst(global: Declared, words: readonly string[]): readonly string[] {
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const [word = "", value] = splitOption(global, words[at] ?? "");
     if (!takesText(global, word)) return [word, ...words.slice(0, at), ...words.slice(at + 1)];
     at += value === undefined ? 2 : 1;

@@ -33,7 +33,7 @@ export function wordsOf(line: string): readonly string[] {
 /** Like `wordsOf`, but with positions, and an unclosed quote is not an error. */
 export function tokensOf(line: string): readonly Token[] {
   const tokens: Token[] = [];
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     while (at < line.length && isBlank(line[at])) at++;
     if (at >= line.length || line[at] === "#") return tokens;
     const token = tokenAt(line, at);

@@ -1,7 +1,3 @@
-/** Matches strings too, in order to skip what is in them. */
-const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/.source;
-const STRING_OR_NUMBER = new RegExp(`${STRING}|-?\\d[\\d.e+-]*`, "gi");
-const STRING_OR_NULL = new RegExp(`${STRING}|null`, "g");
 /** A double holds any number of up to 15 digits, unless its exponent is extreme. */
 const MAY_BE_ROUNDED = /[\d.]{16}|\de[+-]?\d{3}/i;
 /** The most that `toExponential` prints. */
@@ -12,19 +8,14 @@ const DIGITS_MAX = 101;
  * number throws a RangeError.
  */
 export function parseExactJson(text: string): unknown {
-  const parsed: unknown = JSON.parse(text);
-  if (!MAY_BE_ROUNDED.test(text)) return parsed;
-  // A reviver sees no digits before Node 22. An array that begins with Infinity can carry them, because the text has no other.
-  const marked = text.replace(STRING_OR_NUMBER, (token) => {
-    if (token.startsWith('"') || !MAY_BE_ROUNDED.test(token) || `${Number(token)}` === token) return token;
-    if (/^-?\d+$/.test(token)) return `[1e999,"${token}"]`;
-    if (fitsDouble(token)) return token;
+  // A reviver makes parsing several times slower.
+  if (!MAY_BE_ROUNDED.test(text)) return JSON.parse(text);
+  return JSON.parse(text, (_, part: unknown, { source = "" }) => {
+    if (typeof part !== "number" || !MAY_BE_ROUNDED.test(source) || `${part}` === source) return part;
+    if (/^-?\d+$/.test(source)) return BigInt(source);
+    if (fitsDouble(source)) return part;
     throw new RangeError("a number has more digits than JavaScript can hold");
   });
-  if (marked === text) return parsed;
-  return JSON.parse(marked, (_, part: unknown) =>
-    Array.isArray(part) && part[0] === Number.POSITIVE_INFINITY ? BigInt(part[1]) : part,
-  );
 }
 
 /** Whether the nearest double has the same digits, as it has for every double that another program has printed. */
@@ -41,18 +32,11 @@ function significantDigits(number: string): string {
 
 /** Like `JSON.stringify`, but it writes a bigint as an integer, and throws a TypeError instead of writing other data. */
 export function stringifyExactJson(value: unknown): string | undefined {
-  // A replacer cannot write digits before Node 22, so a bigint takes the place of a null. These are all nulls, in order.
-  const nulls: (bigint | null)[] = [];
-  const text: string | undefined = JSON.stringify(value, function (this: object, name, part: unknown) {
+  return JSON.stringify(value, function (this: object, name, part: unknown) {
     const loss = lossOf(part, this, name);
     if (loss !== undefined) throw new TypeError(loss);
-    if (part !== null && typeof part !== "bigint") return part;
-    nulls.push(part);
-    return null;
+    return typeof part === "bigint" ? JSON.rawJSON(`${part}`) : part;
   });
-  if (nulls.every((part) => part === null)) return text;
-  let at = 0;
-  return text.replace(STRING_OR_NULL, (token) => (token === "null" ? `${nulls[at++]}` : token));
 }
 
 /** `part` is `holder[name]`, after its `toJSON`. A property without a value is simply absent, and so is a method. */

@@ -30,7 +30,7 @@ export function changesAround(
 ): Neighbours {
   let before: ChangeRecord | undefined;
   let after: ChangeRecord | undefined;
-  for (let low = marks.compacted + 1, high = marks.revision; low <= high; ) {
+  for (let low = marks.compacted + 1, high = marks.revision; low <= high;) {
     const middle = low + Math.floor((high - low) / 2);
     const change = firstChangeFrom(rows, middle);
     if (change === undefined || (change.wallMs ?? 0) > wallMs) {

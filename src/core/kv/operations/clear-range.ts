@@ -95,7 +95,7 @@ function* countKeys(asked: CountedRange, draft: Draft) {
  */
 function* passOver({ start, end, limit, stepKeys, scope }: CountedRange, draft: Draft) {
   let passed = { keys: 0, start };
-  for (let next = passed; scope === undefined && (limit === 0 || next.keys < limit); ) {
+  for (let next = passed; scope === undefined && (limit === 0 || next.keys < limit);) {
     const rowsMax = Math.min(Math.max(stepKeys, next.keys), SLOT_KEYS_MAX);
     const stretch = draft.countFirst({ start: next.start, end }, rowsMax);
     if (stretch?.nextKey === undefined) break;

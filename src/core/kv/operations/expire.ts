@@ -50,7 +50,7 @@ export function* expireDue(draft: Draft, limit: number): Pausable<void> {
 export function* endLease(draft: Draft, id: number, allowance: Allowance): Pausable<void> {
   const { expiries } = draft;
   const isAtOnce = hasRule(draft.clusterVersion, "atomic-lease-end");
-  for (let keyBytes = 0; isAtOnce ? keyBytes <= TXN_DELETED_BYTES_MAX : leaves(allowance); ) {
+  for (let keyBytes = 0; isAtOnce ? keyBytes <= TXN_DELETED_BYTES_MAX : leaves(allowance);) {
     const key = expiries.nextEnding(id);
     if (key === undefined) {
       expiries.removeLease(id);

@@ -22,9 +22,7 @@ interface Preparing {
 }
 
 type ProposerState =
-  | { readonly kind: "idle" }
-  | Preparing
-  | { readonly kind: "leading"; readonly leadership: Leadership };
+  { readonly kind: "idle" } | Preparing | { readonly kind: "leading"; readonly leadership: Leadership };
 
 const IDLE: ProposerState = { kind: "idle" };
 

@@ -81,7 +81,7 @@ export class SlotSet implements Iterable<Slot> {
   /** The index of the first run that ends above this slot. */
   private _indexOf(slot: number): number {
     let low = 0;
-    for (let high = this._runs.length; low < high; ) {
+    for (let high = this._runs.length; low < high;) {
       const middle = (low + high) >>> 1;
       if ((this._runs[middle]?.end ?? 0) > slot) high = middle;
       else low = middle + 1;

@@ -74,11 +74,4 @@ export type HelloReply =
 
 /** Why a handshake was refused. `amnesia`, `clone`, `removed` and `foreign` are fatal for a member. */
 export type RefusalCode =
-  | "foreign"
-  | "unknown_node"
-  | "removed"
-  | "amnesia"
-  | "clone"
-  | "stale_start"
-  | "version"
-  | "busy";
+  "foreign" | "unknown_node" | "removed" | "amnesia" | "clone" | "stale_start" | "version" | "busy";

@@ -1,10 +1,6 @@
 /** Health checks beyond basic liveness. The names match etcd's, except for `space`. */
 export type HealthCheck =
-  | "serializable_read"
-  | "linearizable_read"
-  | "data_corruption"
-  | "non_learner"
-  | "space";
+  "serializable_read" | "linearizable_read" | "data_corruption" | "non_learner" | "space";
 
 /** Resolves to the failure reason, or undefined if healthy. */
 export type HealthProblem = (check: HealthCheck) => Promise<string | undefined>;

@@ -132,7 +132,7 @@ function endOfString(frame: Buffer, start: number): number {
 /** Rewrites the frame only if it starts with simply encoded pseudo-headers, as the Go client sends them. */
 function withPlainAuthority(frame: Buffer): Buffer {
   if (frame[FLAGS_AT] !== END_HEADERS) return frame;
-  for (let at = HEAD_BYTES; at + 4 <= frame.length; ) {
+  for (let at = HEAD_BYTES; at + 4 <= frame.length;) {
     const field = frame.readUInt8(at);
     const end = endOfString(frame, at + 1);
     // Pseudo-headers are static table entries 1 to 7. A field is either fully indexed or has a literal value.

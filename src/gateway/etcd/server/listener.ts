@@ -39,12 +39,11 @@ const KEEP_ALIVE_MS = 30_000;
 const IDLE_HTTP_MS = 300_000;
 const CONNECTION_WINDOW_BYTES = 2 ** 20;
 
-const HTTP2_OPTIONS: ServerOptions & { streamResetBurst: number; streamResetRate: number } = {
+const HTTP2_OPTIONS: ServerOptions = {
   // The listener's own limits come first, because they refuse with an error that etcd's clients know.
   maxSessionMemory: 1024,
   settings: { maxConcurrentStreams: 2 * CALLS_MAX, maxHeaderListSize: 16 * 1024 },
-  // Go clients reset every stream that they cancel. Node 20 lacks these options: after 1,000 rapid resets it tells the
-  // client to open another connection, while in-flight requests continue.
+  // Go clients reset every stream that they cancel. By default, a thousand rapid resets would end the connection.
   streamResetBurst: 2 * CALLS_MAX,
   streamResetRate: 1_000,
 };

@@ -89,7 +89,7 @@ function storeOf(api: EtcdApi, call: ViewCall): QueueStore {
       return { items, revision: first.readAt };
     },
     async *changes({ start, end }, first, signal) {
-      for (let [from, skip] = [first, 0]; !signal.aborted; ) {
+      for (let [from, skip] = [first, 0]; !signal.aborted;) {
         const page = await port
           .with({ rights, signal, memory: call.memory })
           .follow({ start, end, previous: false, waits: true, from, skip });

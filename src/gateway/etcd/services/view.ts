@@ -100,7 +100,7 @@ export class View {
     let sum = first?.counted ?? 0;
     for (const part of this.#parts) {
       const { end } = this.#counting?.counted ?? part;
-      for (let start = first ? first.nextKey : part.start; start !== undefined; ) {
+      for (let start = first ? first.nextKey : part.start; start !== undefined;) {
         const question = { ...pageOf({ start, end }, { limit: 1, keysOnly: true }), counts: true } as const;
         const page: Page = await this.#read(question, part.revision);
         sum += page.counted;

@@ -4,8 +4,7 @@ import type { Input } from "./route.ts";
 
 /** The representation of a record. JSON also shows the time left, if the key expires. */
 export type Form =
-  | { readonly kind: "raw" }
-  | { readonly kind: "json"; readonly timeLeftMs?: number | undefined };
+  { readonly kind: "raw" } | { readonly kind: "json"; readonly timeLeftMs?: number | undefined };
 
 /**
  * The ETag for a record's representation: its modification revision, followed by anything else that affects the

@@ -9,8 +9,7 @@ const REVOKE_MS = 2_000;
 
 /** The lock's lease: an existing one, or a new one with this TTL. */
 export type LockLease =
-  | { readonly kind: "lease"; readonly leaseId: number }
-  | { readonly kind: "ttl"; readonly ttlMs: number };
+  { readonly kind: "lease"; readonly leaseId: number } | { readonly kind: "ttl"; readonly ttlMs: number };
 
 export interface Wanted {
   readonly name: Uint8Array;

@@ -214,7 +214,7 @@ async function streamed(
   let page = await read();
   async function* lines(): AsyncIterable<string> {
     const signal = ended();
-    for (let left = limit; ; ) {
+    for (let left = limit; ;) {
       yield linesOf(page.items.slice(0, left), options.keysOnly ?? false);
       left -= page.items.length;
       if (!page.more || page.items.length === 0 || left <= 0 || gone.aborted) return;

@@ -19,9 +19,7 @@ export interface KubeTask {
 }
 
 export type KubeAnswer =
-  | { readonly report: object }
-  | { readonly failure: Failure }
-  | { readonly fault: string };
+  { readonly report: object } | { readonly failure: Failure } | { readonly fault: string };
 
 /** Runs each task in a separate process. */
 export class KubeTasks {

@@ -2,9 +2,7 @@ import { append } from "../../../core/base/lists.ts";
 
 /** A client's request. The tag identifies a put's value and is unique within the history. */
 export type Action =
-  | { readonly kind: "put"; readonly tag: string }
-  | { readonly kind: "delete" }
-  | { readonly kind: "get" };
+  { readonly kind: "put"; readonly tag: string } | { readonly kind: "delete" } | { readonly kind: "get" };
 
 /** A record as returned by a read. */
 export interface SeenRecord {

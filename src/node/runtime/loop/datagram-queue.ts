@@ -121,7 +121,7 @@ export class DatagramQueue {
 
   #serve(kind: Deferrable, count: number): void {
     const staleMs = this.#system.clock.nowMs() - SHARES[kind].waitMsMax;
-    for (let left = count; left > 0; ) {
+    for (let left = count; left > 0;) {
       const next = this.#queues[kind].shift();
       if (next === undefined) return;
       if (next.sinceMs < staleMs) this.#receiver.onDropped(kind);

@@ -88,7 +88,7 @@ export function missedChanges(
   // A key's history is interrupted where its shard moved.
   if (key === undefined || transfers.some(({ revision }) => revision >= page.revision)) return undefined;
   const changes: ChangeRecord[] = [];
-  for (let revision = reader.newest(key); revision >= page.revision; ) {
+  for (let revision = reader.newest(key); revision >= page.revision;) {
     if (budget.isSpent) return undefined;
     const [row] = reader.rows(revision, LOOKUP_ROWS_MAX);
     if (row?.within?.revision === revision) return undefined;

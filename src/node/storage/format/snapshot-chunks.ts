@@ -139,7 +139,7 @@ export function cutChunks(crypto: Crypto, parts: StreamParts): CutChunks {
 
 /** Fills `target` by consuming bytes from the front of the list. */
 function moveBytes(parts: Uint8Array[], target: Uint8Array): Uint8Array {
-  for (let at = 0; at < target.length; ) {
+  for (let at = 0; at < target.length;) {
     const part = present(parts.shift(), "the parts have the bytes that are taken");
     const taken = part.subarray(0, target.length - at);
     target.set(taken, at);

@@ -24,7 +24,7 @@ export function* readPages(
     .sort((left, right) => (numbers[left] as number) - (numbers[right] as number));
   const ascending = order.map((index) => numbers[index] as number);
   let buffer = new ArrayBuffer(0);
-  for (let at = 0; at < ascending.length; ) {
+  for (let at = 0; at < ascending.length;) {
     const end = endOfRun(ascending, at);
     const first = ascending[at] as number;
     const length = ((ascending[end - 1] as number) + 1 - first) * pageBytes;

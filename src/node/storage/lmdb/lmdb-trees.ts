@@ -224,7 +224,7 @@ class TreeWalk {
     }
     let count = 0;
     // One leaf with large values may refer to thousands of pages. So the first steps read few leaves, to stay near `pagesMax`.
-    for (let at = 0; at < level.pages.length && count < pagesMax; ) {
+    for (let at = 0; at < level.pages.length && count < pagesMax;) {
       const leaves = level.pages.slice(at, at + Math.min(at + 1, LEAVES_PER_STEP, pagesMax - count));
       at += leaves.length;
       const overflows = new Array<number[]>(leaves.length);

@@ -118,7 +118,7 @@ export function decodeJournal(format: JournalFormat, ring: Uint8Array, from: num
     readSector(format, ring, from + index),
   );
   const operations: RowOperation[] = [];
-  for (let at = 0; at < format.ringSectors; ) {
+  for (let at = 0; at < format.ringSectors;) {
     const start = from + at;
     const firstBlock = sectors.slice(at, at + BLOCK_SECTORS);
     const count = firstBlock.find(isWritten)?.count ?? BLOCK_SECTORS;
@@ -203,7 +203,7 @@ function readRows(format: JournalFormat, position: number, commit: Uint8Array): 
   if (listEnd < LIST_OFFSET || getU32(commit, 0) !== listChecksum(format, position, commit)) return undefined;
   const rows: RowOperation[] = [];
   let recordAt = listEnd;
-  for (let at = LIST_OFFSET; at < listEnd; ) {
+  for (let at = LIST_OFFSET; at < listEnd;) {
     const table = present(TABLES[commit[at] as number], "the journal names a table of the log");
     const keyEnd = at + KEY_OFFSET + (commit[at + KEY_LENGTH_OFFSET] as number);
     const length = getU32(commit, at + RECORD_LENGTH_OFFSET);

@@ -126,7 +126,7 @@ export function* tableRows(
       throw new UnsoundBaseError(reason);
     },
   );
-  for (let after: Uint8Array | undefined; ; ) {
+  for (let after: Uint8Array | undefined; ;) {
     const page = pageOf(environment, references, table, after);
     after = page.at(-1)?.key;
     if (after === undefined) return;

@@ -52,7 +52,7 @@ export class NodeSnapshot implements StoredStream {
   }
 
   read(offset: number, target: Uint8Array): Uint8Array {
-    for (let done = 0; done < target.length; ) {
+    for (let done = 0; done < target.length;) {
       const [index, from] = [
         Math.floor((offset + done) / this.#chunkBytes),
         (offset + done) % this.#chunkBytes,

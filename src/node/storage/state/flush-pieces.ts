@@ -68,7 +68,7 @@ class TableRemainder {
    * page. Detecting that costs a lookup, so it stops at the first operation that has its own page.
    */
   *#shares(): Generator<number, never> {
-    for (let at = 0; this.#isSorted && this.#share > 0; ) {
+    for (let at = 0; this.#isSorted && this.#share > 0;) {
       const neighbours = this.#pageEnd(at) - at;
       if (neighbours <= 1) break;
       for (const end = at + neighbours; at < end; at++) yield Math.min(this.#share, 1 / neighbours);

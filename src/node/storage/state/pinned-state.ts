@@ -148,7 +148,7 @@ export class PinnedState implements AppliedState {
     const found = this.#reading(() => this.#environment.rows(table));
     const expected = rowCounts(this.#mark)[table];
     if (found !== expected) this.#damaged(`it holds ${found} ${table} instead of ${expected}`);
-    for (let at = 0; at < added.length; ) {
+    for (let at = 0; at < added.length;) {
       const first = at;
       // A single scan covers a run of adjacent new rows, and verifies the rows on both sides.
       const start = justBelow(added[at] as Uint8Array);

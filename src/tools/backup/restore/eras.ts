@@ -115,7 +115,7 @@ function cycleAround(directory: BackupDirectory, { generations }: Era, atMs: num
       before = record ?? before;
       continue;
     }
-    for (let low = 0, high = record.index; low < high; ) {
+    for (let low = 0, high = record.index; low < high;) {
       const middle = (low + high) >>> 1;
       const found = readableUpTo(directory, generation, middle);
       if (found === undefined || found.until_ms < atMs) [low, before] = [middle + 1, found ?? before];

@@ -49,7 +49,7 @@ export async function fetchSnapshot(group: AskedGroup, fetching: Fetching): Prom
   const [best, ...spares] = group.id === ROOT_GROUP && sender !== undefined ? [sender] : sendersOf(group);
   const least = await watermarkOf(fetching, group, best);
   const options = { least, maxAgeMs, timeoutMs: chunkTimeoutMs, signal: job.signal };
-  for (let address = best; ; ) {
+  for (let address = best; ;) {
     const endpoint = formatEndpoint(address);
     job.onProgress(undefined, `a snapshot is being created by ${endpoint}`);
     try {

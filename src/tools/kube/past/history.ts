@@ -61,7 +61,7 @@ export async function pastOf(cluster: Cluster, backup: Past["backup"], nowMs: nu
   const first = await revisionAfter(cluster, 0);
   const newest = first > 0 ? await client.revisions({ prefix: root, signal }) : undefined;
   // A page is empty if it scanned only non-matching keys, and may then end within its first revision.
-  for (let from = first; typeof newest === "number" && from <= newest; ) {
+  for (let from = first; typeof newest === "number" && from <= newest;) {
     const page = await client.changes({ prefix: root, from, signal }).catch(unlessCompacted);
     if (page === undefined) break;
     const [change] = page.changes;
@@ -110,7 +110,7 @@ export async function visitWrites(cluster: Cluster, past: Past, window: Window, 
     if (backup.next <= newest + 1) first = backup.next;
   }
   first = Math.max(first, await revisionAfter(cluster, window.sinceMs - 1));
-  for (let from = first, skip = 0; from <= last; ) {
+  for (let from = first, skip = 0; from <= last;) {
     onProgress((from - first) / (last + 1 - first), "reading the history");
     const page = await client.changes({ prefix: root, from, skip, previous: true, signal });
     const writes = page.changes.map((change): Write => {

@@ -38,7 +38,7 @@ export async function writesOfRestore(
     throw hinted("olderState", misuse(message));
   }
   const written = new Map<string, number>();
-  for (let from = restore + 1, skip = 0; from <= last; ) {
+  for (let from = restore + 1, skip = 0; from <= last;) {
     const page = await client.changes({ prefix: root, from, skip, signal });
     for (const { key, revision } of page.changes) {
       const name = revisions.has(revision) ? nameOf(cluster, key) : undefined;

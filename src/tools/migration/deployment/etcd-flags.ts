@@ -142,7 +142,7 @@ export class Reading {
   /** Follows the rules of Go's flag package. */
   #flagsOfWords(words: readonly string[]): EtcdFlags {
     const flags = new Map<string, string>();
-    for (const rest = [...words]; rest.length > 0 && rest.join() !== "--"; ) {
+    for (const rest = [...words]; rest.length > 0 && rest.join() !== "--";) {
       const [, name, value] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(rest.shift() ?? "") ?? [];
       if (name === undefined) this.noteUnknown(`etcd's argument ${words.length - rest.length} is not a flag`);
       else if (value !== undefined || SWITCHES.includes(name.replace(/^experimental-/, "")))

@@ -151,7 +151,7 @@ function podStart(path: string, content: unknown, reading: Reading): Start {
 
 /** Reads an environment file. Calls `onUnclear` with the number of each skipped line. */
 function assign(variables: Variables, text: string, onUnclear: (line: number) => void): void {
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     LINE.lastIndex = at;
     const [whole, name, double, single, bare] = LINE.exec(text) ?? [];
     if (name !== undefined) variables.set(name, double?.replaceAll("\\\n", "") ?? single ?? bare ?? "");

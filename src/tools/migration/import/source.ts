@@ -60,7 +60,7 @@ export class EtcdSource {
   /** All keys at a revision, ascending. */
   async *keys(at: { readonly revision: number; readonly keysOnly?: boolean }): AsyncGenerator<KeyValue> {
     let key: Uint8Array = ALL_KEYS.key;
-    for (let limit = FIRST_PAGE_KEYS; ; ) {
+    for (let limit = FIRST_PAGE_KEYS; ;) {
       const page = await this.#call("KV.Range", { ...ALL_KEYS, ...at, key, limit }).catch((error: unknown) =>
         limit > 1 && error instanceof EtcdError && error.code === "ResourceExhausted"
           ? undefined

@@ -50,7 +50,7 @@ export class ImportTarget {
     const marked = this.#marked;
     await this.#write([]);
     // Each page is read anew, because these deletes can push the first page's revision out of the history.
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       const { items, ...page } = await this.#client.range({ keysOnly: true, limit: BATCH_KEYS });
       more = page.more;
       const earlier = items.filter(({ key }) => !equalBytes(key, MARKER));

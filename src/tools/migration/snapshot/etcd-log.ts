@@ -33,7 +33,7 @@ const CASTAGNOLI = Int32Array.from({ length: 256 }, (_, byte) =>
 /** Throws if the bytes are not a valid message. */
 export function rawMessage(bytes: Buffer = NOTHING): RawMessage {
   const [numbers, parts] = [new Map<number, bigint>(), new Map<number, Buffer>()];
-  for (const reader = protobuf.Reader.create(bytes); reader.pos < reader.len; ) {
+  for (const reader = protobuf.Reader.create(bytes); reader.pos < reader.len;) {
     const tag = reader.uint32();
     if ((tag & 7) === 0) numbers.set(tag >>> 3, varintAt(reader));
     else if ((tag & 7) === 2) parts.set(tag >>> 3, Buffer.from(reader.bytes()));
@@ -114,7 +114,7 @@ function entryOf({ numbers, parts }: RawMessage): LogEntry {
 }
 
 function* framesIn(segment: Buffer): Generator<{ readonly bytes: Buffer; readonly offset: number }> {
-  for (let at = 0; at + FRAME_HEADER_BYTES <= segment.length; ) {
+  for (let at = 0; at + FRAME_HEADER_BYTES <= segment.length;) {
     const offset = at + FRAME_HEADER_BYTES;
     const end = offset + segment.readUInt32LE(at);
     if (end === offset || end > segment.length) return;

@@ -25,7 +25,7 @@ export interface RowPage extends StreamPart {
 export function* rowPages(stream: StoredStream, parts: readonly StreamPart[]): Generator<RowPage> {
   let memory = new Uint8Array(CHUNK_BYTES);
   for (const part of parts)
-    for (let next = part.start; next < part.end; ) {
+    for (let next = part.start; next < part.end;) {
       const start = next;
       const piece = stream.read(start, memory.subarray(0, part.end - start));
       const { rows, rest } = splitRows(piece);

@@ -149,7 +149,7 @@ t.test("export and import preserve every byte and the remaining TTL", async (t) 
   });
   const prefix = Buffer.from("round/");
   await fc.assert(
-    fc.asyncProperty(entries, async (pairs) => {
+    fc.property(entries, async (pairs) => {
       const wanted = pairs.map(([key, value]) => [Buffer.concat([prefix, key]), Buffer.from(value)] as const);
       await client.deleteRange({ prefix });
       if (wanted.length > 0) await client.putAll(wanted);

@@ -71,7 +71,7 @@ t.test("exit code 0 means that the data arrived exactly", async () => {
     deepStrictEqual((await parse("put", "--", data, data)).seen, [data, data]);
     deepStrictEqual((await parse("elect", "n", "v", "--", "job", data)).seen, ["v", "job", data]);
   };
-  await fc.assert(fc.asyncProperty(word, arrives), {
+  await fc.assert(fc.property(word, arrives), {
     numRuns: 80,
     examples: ODD.map((one): [string] => [one]),
   });

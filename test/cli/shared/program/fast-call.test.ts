@@ -56,7 +56,7 @@ t.test("whatever is read without yargs is read as yargs reads it", async (t) => 
   const random = new SeededRandom(1);
   const pick = <Item>(items: readonly Item[]): Item => items[random.below(items.length)] as Item;
   const differing: string[][] = [];
-  for (let compared = 0; compared < 120; ) {
+  for (let compared = 0; compared < 120;) {
     const program = pick([KVCLI, KVCLI, KVADM, KVD]);
     const command = pick(program.commands);
     const options = { ...program.options, ...command.options };

@@ -29,7 +29,7 @@ t.test("an unclosed quote and an unknown escape are refused, not guessed", async
 });
 
 t.test("any bytes come back from quotes, and from the bare form that completion types", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 12 }), { maxLength: 4 }), (values) => {
       const quoted = wordsOf(`put ${values.map(quoteBytes).join(" ")}`).slice(1);
       const bare = wordsOf(`put ${values.map((value) => escapeBare(value) || "''").join(" ")}`).slice(1);
@@ -44,7 +44,7 @@ t.test("any bytes come back from quotes, and from the bare form that completion 
 });
 
 t.test("the bare form of a beginning is the beginning of the bare form, whatever follows", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: "grapheme" }), fc.string({ unit: "grapheme" }), (start, rest) => {
       const whole = escapeBare(Buffer.from(start + rest));
       return whole.startsWith(escapeBare(Buffer.from(start)));

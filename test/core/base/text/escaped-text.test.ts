@@ -21,12 +21,12 @@ t.test("any bytes round-trip through escaped text, and UTF-8 is parsed normally"
 });
 
 t.test("any bytes go through escaped text, and text is itself", async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
       t.same(Buffer.from(unescapedBytes(escapedText(bytes))), Buffer.from(bytes));
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: "grapheme" }), (text) => {
       t.equal(escapedText(Buffer.from(text, "utf8")), text);
       t.equal(Buffer.from(unescapedBytes(text)).toString("utf8"), text);

@@ -11,7 +11,7 @@ t.test("a document is written back with the digits that it had", async (t) => {
     `{"2":${ID},"null":"${ID} null \\" ${ID}","x":[null,${ID}0]}`,
   ])
     t.equal(stringifyExactJson(parseExactJson(text)), text);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(fc.bigInt().map(String), fc.json())), (items) => {
       const text = `[${items}]`;
       return stringifyExactJson(parseExactJson(text)) === text;

@@ -127,9 +127,9 @@ t.test("role and prefix restrict every key of every operation", async (t) => {
   }
   t.same([...wrong], []);
   const tested = new Set(onKeys.map(({ kind }) => kind));
-  const untested = fc
-    .sample(operation, { numRuns: 500 })
-    .filter((made) => !tested.has(made.kind) && Array.isArray(declarationOf(made).access(made)));
+  const untested = (await fc.sample(operation, { numRuns: 500 })).filter(
+    (made) => !tested.has(made.kind) && Array.isArray(declarationOf(made).access(made)),
+  );
   t.same([...new Set(untested.map(({ kind }) => kind))], [], "the lab draws every operation on keys");
 });
 

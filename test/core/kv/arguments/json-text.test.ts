@@ -11,7 +11,7 @@ function rewritten(document: string): string {
 }
 
 t.test("a document round-trips, except for whitespace", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.json(), fc.nat(3), (document, indent) => {
       const compact = JSON.stringify(JSON.parse(document));
       deepStrictEqual(JSON.parse(rewritten(document)), JSON.parse(document));
@@ -63,7 +63,7 @@ t.test("it accepts exactly what JSON.parse accepts", async () => {
     "0",
     '"a"',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(pieces, { maxLength: 8 }).map((parts) => parts.join("")),
       (document) => {

@@ -77,7 +77,7 @@ t.test("a trail that restarts from its rows goes on like one that never stopped"
       );
     });
   });
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 50 }));
+  await t.resolves(fc.assert(property, { numRuns: 50 }));
 });
 
 t.test("a page has the newest entries that pass every filter", async (t) => {

@@ -184,7 +184,7 @@ const someSlot = fc.record({
 });
 
 t.test("a machine rebuilt from the retained rows behaves like one that never stopped", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(someSlot, { maxLength: 60 }), (slots) => {
       const live = new Bench();
       const disk = new TestState();
@@ -233,7 +233,7 @@ interface Kept {
 }
 
 t.test("the exactly-once rules match a reference model that never drops records", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(someSlot, { maxLength: 60 }), (slots) => {
       const bench = new Bench();
       // The rules word for word, over records that are never dropped.

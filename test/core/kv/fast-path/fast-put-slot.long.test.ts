@@ -139,7 +139,7 @@ const someSlot = fc.record({
 });
 
 /** Returns how often the shortcut was taken. */
-function compareBothWays(ownedShards?: OwnedShards): number {
+async function compareBothWays(ownedShards?: OwnedShards): Promise<number> {
   let shortcuts = 0;
   const property = fc.property(fc.array(someSlot, { maxLength: 25, size: "max" }), (slots) => {
     const [short, general] = [new Replica(ownedShards), new Replica(ownedShards)];
@@ -178,16 +178,16 @@ function compareBothWays(ownedShards?: OwnedShards): number {
     for (let rest = 0; rest <= slots.length; rest++) deepStrictEqual(short.flush(), general.flush());
     shortcuts += short.shortcuts;
   });
-  fc.assert(property, { numRuns: 60 });
+  await fc.assert(property, { numRuns: 60 });
   return shortcuts;
 }
 
 t.test("fast puts have the same outcomes, hashes and rows with and without a draft", async (t) => {
-  t.ok(compareBothWays() > 100, "the shortcut was taken");
+  t.ok((await compareBothWays()) > 100, "the shortcut was taken");
 });
 
 t.test("fast puts also agree in the root group and a shard group, which serve only some keys", async (t) => {
-  for (const group of [0, 1]) t.ok(compareBothWays(sharded(group)) > 20, "the shortcut was taken");
+  for (const group of [0, 1]) t.ok((await compareBothWays(sharded(group))) > 20, "the shortcut was taken");
 });
 
 t.test("the shortcut also agrees on a compacted delete, and on a row that is exactly full", async (t) => {

@@ -20,7 +20,7 @@ const someLookups = fc.array(fc.tuple(someKey, fc.integer({ min: 1, max: 20 }), 
 });
 
 t.test("lookups in any order agree with a plain search, whatever the index has dropped", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(someSlots, someLookups, fc.constantFrom(1, 2000, 5000, 1e9), (slots, lookups, bytesMax) => {
       const newest = new Map<Uint8Array, number>();
       let revision = 0;

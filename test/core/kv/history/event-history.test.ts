@@ -11,7 +11,7 @@ import { changesOf, Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";
 
 t.test("changes can be read from any revision and for any key, whatever was flushed", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(someSlot, { maxLength: 25 }), fc.nat(), (slots, chance) => {
       const recorded = new Recorded();
       for (const { operations, seals, flushes } of slots) {

@@ -11,7 +11,7 @@ import { Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";
 
 t.test("a key's next change is found however often its search is interrupted by more of them", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(someSlot, { minLength: 2, maxLength: 25 }),
       fc.nat(),

@@ -9,7 +9,7 @@ import { Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";
 
 t.test("a key's changes come newest first and once each, however small the work budget", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(someSlot, { minLength: 1, maxLength: 20 }),
       fc.nat(),

@@ -50,7 +50,7 @@ t.test(
       marks: fc.tuple(fc.nat(), fc.nat(), fc.nat()),
       isFromEmpty: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(someSlots, someSlots, someQuery, (slots, laterSlots, { limit, marks, isFromEmpty }) => {
         const recorded = new Recorded();
         const step = (slot: (typeof slots)[number] | undefined): void => {

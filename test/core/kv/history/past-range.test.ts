@@ -36,7 +36,7 @@ const someQuery = fc.record({
 
 t.test("a range can be read at any retained revision, during concurrent writes", async () => {
   const someSlots = fc.array(someSlot, { minLength: 1, maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(someSlots, someSlots, someQuery, (slots, laterSlots, query) => {
       const recorded = new Recorded();
       const step = ({ operations, seals, flushes }: (typeof slots)[number]): void => {

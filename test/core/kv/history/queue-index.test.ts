@@ -62,7 +62,7 @@ t.test(
       token: fc.nat(40),
       isEtcd: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: "max" }), (steps) => {
         const { store, write, around, changes } = storeOf();
         return steps.every(({ key, act, token, isEtcd }) => {

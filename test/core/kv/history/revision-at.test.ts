@@ -152,5 +152,5 @@ t.test("every time that the history covers is found, with few reads", async (t) 
       deepStrictEqual(after?.revision, made.find(({ wallMs }) => wallMs > atMs)?.revision);
     }
   });
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 100 }));
+  await t.resolves(fc.assert(property, { numRuns: 100 }));
 });

@@ -26,7 +26,7 @@ const someStep = fc.record({
 });
 
 t.test("reads merge the overlay and the state, whatever was flushed", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(someStep, { maxLength: 30 }), (steps) => {
       const whole = new TestState();
       const disk = new TestState();

@@ -24,7 +24,7 @@ function packed(events: readonly ChangeRecord[]) {
 
 t.test("changes of any size round-trip, and match the on-disk encoding", async () => {
   const someLength = fc.option(fc.constantFrom(0, 1, 300, 1900, 9000, 65_000, 131_072, 200_000));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.constantFrom("a", "b", "c"), someLength), { maxLength: 40 }),
       (drawn) => {

@@ -85,7 +85,7 @@ t.test("revisions rise through any sequence of recoveries and restores", async (
       return next > used;
     });
   });
-  t.doesNotThrow(() => fc.assert(property));
+  await t.resolves(fc.assert(property));
   t.ok(revisionAfterLoss(0, 2e12) > 2e12 + 1e9, "also under a clock that is behind");
   const ahead = firstUnusedAt(start + 60_000, 0, CLUSTER_0_12);
   const restored = firstUnusedAt(start + 300_000, 0, CLUSTER_0_12);

@@ -82,7 +82,7 @@ t.test("a range that the disk counts is deleted just like one that is walked", a
     fc.oneof(fc.constant(0), fc.nat(50)),
     fc.integer({ min: 1, max: 6 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(someSlot, someSlot, someSlot, someClear, (older, newer, own, asked) => {
       const slots = [puts(40), older, newer, [...own, clear(...asked)]];
       deepStrictEqual(lastSlot(new CountingState(), slots), lastSlot(new WalkedState(), slots));

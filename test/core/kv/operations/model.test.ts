@@ -171,7 +171,7 @@ const slot = fc.record({
 });
 
 t.test("every operation matches a simple map model in any batching, and retries have no effect", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(slot, { maxLength: 25 }), (slots) => {
       const model = new Model();
       const steady = new Bench();

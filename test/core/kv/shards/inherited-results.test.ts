@@ -69,7 +69,7 @@ t.test("no request is forgotten, however three groups pass their tables around",
     pauseMs: fc.constantFrom(0, 0, 0, 0, 20_000),
     lastsMs: fc.constantFrom(1000, 50_000),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(event, { minLength: 10, maxLength: 40 }), (events) => {
       const tables = [new Table(), new Table(), new Table()];
       let timeMs = 0;

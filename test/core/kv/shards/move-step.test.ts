@@ -139,7 +139,7 @@ t.test("in a shard group, a deposed leader's TTL counts from its own timestamp",
 
 t.test("a garbled step or change ends no node, now or at its next start", async () => {
   const flip = fc.record({ before: fc.nat(9), at: fc.nat(), bit: fc.nat(7), isCut: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(flip, { minLength: 1, maxLength: 4 }), (flips) => {
       const moving = new Moving();
       const whole = moving.garble;

@@ -23,7 +23,7 @@ function placed(map: ShardMap, nodes: readonly NodeId[], roundsLeft = 100): Shar
 }
 
 t.test("after nodes have joined or one has left, all hold equally many groups", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 12 }),
       fc.integer({ min: 4, max: 9 }),
@@ -61,7 +61,7 @@ t.test("with as many groups as nodes, each node leads one", async (t) => {
 t.test("preferred leaders are live members, and no transfer would balance them better", async () => {
   const some = (minLength: number, maxLength: number) =>
     fc.subarray([...nodesUpTo(7)], { minLength, maxLength });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(some(3, 3)), some(5, 7), (memberships, alive) => {
       const map = mapOf(memberships);
       const leaders = preferredLeaders(map, alive);

@@ -14,7 +14,7 @@ const FOUR = settled(spread(EMPTY_MAP, 4));
 
 t.test("each spread is balanced and moves the least, even before the last one has ended", async () => {
   const spreads = fc.array(fc.tuple(fc.integer({ min: 1, max: 50 }), fc.boolean()), { maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(spreads, (steps) => {
       let map = EMPTY_MAP;
       for (const [count, isAwaited] of steps) {

@@ -51,7 +51,7 @@ t.test("consecutive numbers fill the quarters of the shards evenly", async (t) =
 });
 
 t.test("a shard set round-trips through its encoding", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(fc.nat(SHARD_COUNT - 1)), (members) => {
       const shards = members.reduce((set, shard) => set | shardBit(shard), 0n);
       const scope = decodeShape(SCOPE, encodeShape(SCOPE, { prefix, shards }));
@@ -65,7 +65,7 @@ t.test("a shard set round-trips through its encoding", async () => {
 
 t.test("a range with one location has no key elsewhere", async () => {
   const part = fc.string({ unit: fc.constantFrom("u/", "u", "/", "{", "}", "{1}", "2"), maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(part, part, (start, rest) => {
       const location = locate([{ prefix }], { start: text(start), end: prefixEnd(text(start)) });
       if (location.kind === "home") return !(start + rest).startsWith("u/");

@@ -99,7 +99,7 @@ t.test("conflicting values for one slot are an error", async (t) => {
 
 t.test("recovery ends at the same slot from any watermark within its reach", async () => {
   const held = fc.dictionary(fc.integer({ min: 1, max: 12 }).map(String), fc.integer({ min: 1, max: 3 }));
-  fc.assert(
+  await fc.assert(
     fc.property(held, held, fc.integer({ min: 1, max: 12 }), (one, other, middle) => {
       const salvage = new Salvage([log({ held: one }), log({ held: other })]);
       const { end } = salvage.reach(slot(1));

@@ -23,7 +23,7 @@ const WHO: RequestIdentity = {
 const PUT: Operation = { kind: "put", key: Uint8Array.of(1), value: Uint8Array.of(2), previous: false };
 
 t.test("a command round-trips", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(identity, operation, (identity, operation) => {
       const command = decodeCommand(encodeCommand(identity, operation));
       if (typeof command === "string") throw new Error(command);
@@ -46,7 +46,7 @@ t.test("equal operations have equal payloads, and different operations different
 
 t.test("a batch keeps its stamps and each command's bytes", async () => {
   const commands = fc.array(fc.tuple(identity, operation), { maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(count, amount, commands, (stampMs, wallMs, made) => {
       const encoded = made.map(([identity, operation]) => encodeCommand(identity, operation));
       const batch = decodeBatch(encodeBatch({ stampMs, wallMs, stampBallot: BALLOT_ZERO }, encoded));
@@ -103,9 +103,9 @@ t.test("an invalid command is refused with a reason", async (t) => {
 });
 
 t.test("corrupt commands and batches are refused without throwing", async (t) => {
-  const commands = fc
-    .sample(fc.tuple(identity, operation), { numRuns: 200 })
-    .map(([identity, operation]) => encodeCommand(identity, operation));
+  const commands = (await fc.sample(fc.tuple(identity, operation), { numRuns: 200 })).map(
+    ([identity, operation]) => encodeCommand(identity, operation),
+  );
   survivesDamage(t, decodeCommand, commands);
   const batches = commands.map((_, index) =>
     encodeBatch(

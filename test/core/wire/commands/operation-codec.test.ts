@@ -21,7 +21,7 @@ function written(type: number, write: (writer: protobuf.Writer) => void): Uint8A
 
 t.test("every operation round-trips", async (t) => {
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(operation, (operation) => {
       seen.add(operation.kind);
       deepStrictEqual(decode(encodeOperation(operation)), operation);
@@ -32,7 +32,7 @@ t.test("every operation round-trips", async (t) => {
 });
 
 t.test("corrupt operations are refused without throwing", async (t) => {
-  survivesDamage(t, decode, fc.sample(operation, { numRuns: 300 }).map(encodeOperation));
+  survivesDamage(t, decode, (await fc.sample(operation, { numRuns: 300 })).map(encodeOperation));
 });
 
 t.test("unknown parts from a newer client are refused with a reason", async (t) => {

@@ -17,7 +17,7 @@ function roundTrip(result: Result): Result | string {
 
 t.test("every result round-trips", async (t) => {
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(result, (result) => {
       seen.add(result.kind);
       deepStrictEqual(roundTrip(result), result);

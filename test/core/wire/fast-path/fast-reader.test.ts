@@ -95,14 +95,20 @@ t.test(
   "the fast encoders give the bytes of the general encoders, also after later ones were written",
   async () => {
     const pairs = [
-      ...fc.sample(fc.tuple(identity, sized, sized), 200).map(([identity, key, value]) => {
-        const operation = { kind: "put", key, value, previous: false } as const;
-        return [encodeCommand(identity, operation), encodeAnyCommand(identity, operation)];
-      }),
-      ...fc.sample(fc.oneof(usualReply, reply), 400).map((one) => [encodeReply(one), encodeAnyReply(one)]),
-      ...fc
-        .sample(fc.oneof(usualRequest, request), 400)
-        .map((one) => [encodeRequest(one), routedPayload(declarationOf(one).encode(one), one)]),
+      ...(await fc.sample(fc.tuple(identity, sized, sized), { numRuns: 200 })).map(
+        ([identity, key, value]) => {
+          const operation = { kind: "put", key, value, previous: false } as const;
+          return [encodeCommand(identity, operation), encodeAnyCommand(identity, operation)];
+        },
+      ),
+      ...(await fc.sample(fc.oneof(usualReply, reply), { numRuns: 400 })).map((one) => [
+        encodeReply(one),
+        encodeAnyReply(one),
+      ]),
+      ...(await fc.sample(fc.oneof(usualRequest, request), { numRuns: 400 })).map((one) => [
+        encodeRequest(one),
+        routedPayload(declarationOf(one).encode(one), one),
+      ]),
     ];
     for (const [fast, general] of pairs) deepStrictEqual(fast, general);
   },
@@ -119,8 +125,12 @@ t.test(
   "usual requests and replies take the fast path, and changed ones are read as the general decoder reads them",
   async () => {
     for (const [messages, readFast, readAny] of [
-      [fc.sample(usualRequest, 20).map(writeFastRequest), readFastRequest, decodeAnyRequest],
-      [fc.sample(usualReply, 20).map(writeFastReply), readFastReply, decodeAnyReply],
+      [
+        (await fc.sample(usualRequest, { numRuns: 20 })).map(writeFastRequest),
+        readFastRequest,
+        decodeAnyRequest,
+      ],
+      [(await fc.sample(usualReply, { numRuns: 20 })).map(writeFastReply), readFastReply, decodeAnyReply],
     ] as const) {
       for (const message of messages) {
         const whole = present(message, "it takes the fast path");

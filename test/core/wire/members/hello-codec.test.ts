@@ -14,11 +14,11 @@ import { hello, helloReply } from "../../../framework/fixtures/hello-arbitraries
 import { survivesDamage } from "../../../framework/fixtures/hostile-bytes.ts";
 
 t.test("hellos and their replies round-trip", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(hello, (hello) => deepStrictEqual(decodeHello(encodeHello(hello)), hello)),
     { numRuns: 300 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(helloReply, (reply) => deepStrictEqual(decodeHelloReply(encodeHelloReply(reply)), reply)),
     { numRuns: 300 },
   );
@@ -62,6 +62,6 @@ t.test("a member without an identity is refused with a reason", async (t) => {
 });
 
 t.test("corrupt hellos are refused without throwing", async (t) => {
-  survivesDamage(t, decodeHello, fc.sample(hello, { numRuns: 200 }).map(encodeHello));
-  survivesDamage(t, decodeHelloReply, fc.sample(helloReply, { numRuns: 200 }).map(encodeHelloReply));
+  survivesDamage(t, decodeHello, (await fc.sample(hello, { numRuns: 200 })).map(encodeHello));
+  survivesDamage(t, decodeHelloReply, (await fc.sample(helloReply, { numRuns: 200 })).map(encodeHelloReply));
 });

@@ -35,7 +35,7 @@ const membership: fc.Arbitrary<Membership> = fc
   );
 
 t.test("a membership round-trips", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(membership, (membership) => {
       deepStrictEqual(decodeMembership(encodeMembership(membership)), membership);
     }),
@@ -45,13 +45,13 @@ t.test("a membership round-trips", async () => {
 
 t.test("a membership entry round-trips, and corrupt ones are refused", async (t) => {
   const entry = shape({ replaces: fc.integer({ min: 1 }), membership });
-  fc.assert(
+  await fc.assert(
     fc.property(entry, (entry) => {
       deepStrictEqual(MEMBERSHIP_CODEC.decode(MEMBERSHIP_CODEC.encode(entry)), entry);
     }),
     { numRuns: 100 },
   );
-  const samples = fc.sample(entry, { numRuns: 50 }).map(MEMBERSHIP_CODEC.encode);
+  const samples = (await fc.sample(entry, { numRuns: 50 })).map(MEMBERSHIP_CODEC.encode);
   survivesDamage(t, MEMBERSHIP_CODEC.decode, samples);
   t.match(MEMBERSHIP_CODEC.decode(new Uint8Array([9, 0, 0, 0, 0, 0, 0, 0xf0, 0x3f])), /without a membership/);
 });
@@ -78,7 +78,7 @@ t.test("an invalid membership is refused with a reason", async (t) => {
 });
 
 t.test("corrupt memberships are refused without throwing", async (t) => {
-  survivesDamage(t, decodeMembership, fc.sample(membership, { numRuns: 100 }).map(encodeMembership));
+  survivesDamage(t, decodeMembership, (await fc.sample(membership, { numRuns: 100 })).map(encodeMembership));
 });
 
 function of(part: Partial<Member>): Membership {

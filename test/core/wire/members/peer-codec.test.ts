@@ -16,7 +16,7 @@ const at = (value: number): Slot => value as Slot;
 
 t.test("every message round-trips", async (t) => {
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(group, message, amount, (group, message, timeMs) => {
       seen.add(message.kind);
       const payload = encodePeer(group as GroupId, message, { ...NO_PIGGYBACK, timeMs });
@@ -90,6 +90,6 @@ t.test("a field from a newer version is ignored", async (t) => {
 });
 
 t.test("corrupt payloads are refused without throwing", async (t) => {
-  const samples = fc.sample(message, { numRuns: 400 }).map((sample) => encodePeer(GROUP, sample));
+  const samples = (await fc.sample(message, { numRuns: 400 })).map((sample) => encodePeer(GROUP, sample));
   survivesDamage(t, decodePeer, samples);
 });

@@ -56,7 +56,7 @@ const comparable = (value: unknown): unknown =>
   JSON.parse(JSON.stringify(value, (_, item) => (item instanceof Uint8Array ? [...item] : item)));
 
 t.test("snapshot messages round-trip", async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(message, (sent) => {
       const payload = encodeSnapshotMessage(GROUP, sent);
       const read = decodeSnapshotMessage(payload);
@@ -71,7 +71,7 @@ t.test("snapshot messages round-trip", async (t) => {
 });
 
 t.test("damaged bytes are refused with a reason, or are another message", async (t) => {
-  const samples = fc.sample(message, { numRuns: 30 });
+  const samples = await fc.sample(message, { numRuns: 30 });
   const payloads = samples.map((sample) => encodeSnapshotMessage(GROUP, sample));
   survivesDamage(t, decodeSnapshotMessage, payloads, 5000);
 });

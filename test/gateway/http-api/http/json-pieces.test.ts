@@ -5,7 +5,7 @@ import { fc } from "../../../framework/fast-check.ts";
 
 t.test("the pieces add up to the text of JSON.stringify", async () => {
   const odd = { absent: undefined, list: [undefined, [], new Date(0)] };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       strictEqual([...jsonPieces({ odd, value })].join(""), `${JSON.stringify({ odd, value })}\n`);
     }),

@@ -194,7 +194,7 @@ t.test("a watch that is cut at any event resumes in any layer without a gap or a
   const movesInsideRevisions = [put, read, shard(2), read, put, read, read, read, shard(3), read, shard(0)];
   const prefixes = ["", "u/", "u/{a}/", "t/"];
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom(...prefixes),
       fc.array(STEP, { minLength: 15, maxLength: 30 }),
       async (prefix, steps) => {

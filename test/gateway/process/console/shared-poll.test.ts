@@ -26,7 +26,7 @@ t.test("viewers share one poll, and no client outlives its use", async (t) => {
   t.strictSame(tokens, ["ada"]);
   await lookLater("bob");
   t.strictSame(tokens, ["ada", "bob"], "nobody asks with another's token");
-  for (const untilMs = world.nowMs() + 12_000; world.nowMs() < untilMs; ) await lookLater("bob");
+  for (const untilMs = world.nowMs() + 12_000; world.nowMs() < untilMs;) await lookLater("bob");
   t.strictSame(tokens, ["ada", "bob", "bob"], "a new client learns of new members");
   await world.run(4_000);
   for (const client of clients) await t.rejects(world.resolve(client.ping()), /closed/);

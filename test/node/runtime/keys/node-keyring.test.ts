@@ -84,5 +84,5 @@ t.test("however rotations overlap, each member accepts the key that the others u
   };
   // Favoring the newest request lets one rotation finish while another is paused.
   const picks = fc.array(fc.oneof(fc.constant(-1), fc.nat(5)), { minLength: 18, maxLength: 18 });
-  fc.assert(fc.property(picks, overlap), { numRuns: 5_000 });
+  await fc.assert(fc.property(picks, overlap), { numRuns: 5_000 });
 });

@@ -20,7 +20,7 @@ function harness(membership: Membership = JOINING, hasLastingKey = true, moved: 
     leader,
   );
   const run = (ms: number): void => {
-    for (const endMs = leader.nowMs + ms; leader.nowMs < endMs; ) {
+    for (const endMs = leader.nowMs + ms; leader.nowMs < endMs;) {
       leader.nowMs += 10;
       const membership = upkeep.tick();
       if (membership !== undefined) leader.step({ kind: "change", membership });

@@ -50,7 +50,7 @@ export class EventLog implements EventReader {
   /** A row has up to ten changes of one revision. */
   *rows(from: number, firstPart: number): Iterable<ChangeRow> {
     const { all } = this;
-    for (let at = firstAtLeast(all, from, ({ revision }) => revision), part = 0; at < all.length; ) {
+    for (let at = firstAtLeast(all, from, ({ revision }) => revision), part = 0; at < all.length;) {
       const { revision } = all[at] as ChangeRecord;
       part = all[at - 1]?.revision === revision ? part + 1 : 0;
       const events = all.slice(at, at + 10).filter((event) => event.revision === revision);

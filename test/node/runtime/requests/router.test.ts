@@ -211,7 +211,7 @@ t.test("every request of a revoked principal is refused", async (t) => {
   const bench = new Bench();
   bench.remote = { kind: "principal", id: "gone", secret: VERIFIER };
   const asked = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(anyRequest, (request) => {
       if (isHarmless(request) || request.kind === "mutate") return;
       asked.add(request.kind);
@@ -235,7 +235,7 @@ t.test("not even an admin may write a note into the audit trail", async (t) => {
 t.test("administrative requests need an admin without a prefix", async (t) => {
   const bench = new Bench();
   const kinds = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(anyRequest, fc.constantFrom("web", "eye", "half"), (request, id) => {
       bench.remote = { kind: "principal", id: "root", secret: VERIFIER };
       if (/^(?:mutate|get|range|history|watch|leases|floor|status|map)$/.test(request.kind)) return;
@@ -258,7 +258,7 @@ t.test("a read is allowed only if its whole range is within the prefix", async (
   const isInside = (bytes: Uint8Array): boolean => new TextDecoder().decode(bytes).startsWith("app/");
   const base = { id: 1, timeoutMs: 1, consistency: { level: "linearizable" } } as const;
   const page = { limit: 1, bytesMax: 1 };
-  fc.assert(
+  await fc.assert(
     fc.property(key, fc.option(key, { nil: undefined }), (start, end) => {
       // The first key beyond all that start with the prefix.
       const beyond = text("app0");

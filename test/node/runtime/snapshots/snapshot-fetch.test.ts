@@ -178,7 +178,7 @@ t.test("one that is being made is waited for, one that reaches too short is not 
 t.test("a fetch counts as stuck after a long time without a snapshot, until one is offered", async (t) => {
   const bench = new Bench();
   const refuseFor = (durationMs: number): void => {
-    for (const endMs = bench.nowMs + durationMs; bench.nowMs < endMs; ) {
+    for (const endMs = bench.nowMs + durationMs; bench.nowMs < endMs;) {
       bench.run(10);
       for (const { to } of bench.take()) bench.answer(to, "none");
     }
@@ -419,7 +419,7 @@ t.test("a path on which a chunk takes long is given ever more time, and late chu
   /** Offers the snapshot on each request for `durationMs`, and returns the times at which chunks were asked for. */
   const offers = (durationMs: number) => {
     const timesMs: number[] = [];
-    for (const endMs = bench.nowMs + durationMs; bench.nowMs < endMs; ) {
+    for (const endMs = bench.nowMs + durationMs; bench.nowMs < endMs;) {
       bench.run(10);
       const ask = bench.sent.findLast(({ message }) => message.kind === "snapshot-ask");
       if (ask === undefined) continue;

@@ -498,7 +498,7 @@ function deleteMany(log: EventLog, count: number): void {
 /** Runs the hub until it has nothing to do, and returns the most changes that one iteration has read. */
 function runAll({ hub, log }: Bench): number {
   let most = 0;
-  for (let hasMore = true; hasMore; ) {
+  for (let hasMore = true; hasMore;) {
     const before = log.looked;
     hasMore = hub.run(0);
     most = Math.max(most, log.looked - before);
@@ -523,7 +523,7 @@ t.test(
   async (t) => {
     const bench = new Bench((log) => deleteMany(log, 20_000));
     const keys: string[] = [];
-    for (let [from, skip] = [1, 0]; from === 1; ) {
+    for (let [from, skip] = [1, 0]; from === 1;) {
       const { id } = bench.watch({ ...prefix("a/1"), from, skip, limit: 333 });
       runAll(bench);
       const page = bench.answers.get(id) as Page;
@@ -604,7 +604,7 @@ t.test("every page makes progress, and ends inside a revision only if more of it
       return readers.every(({ wanted }) => wanted.length === 0);
     },
   );
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 30 }));
+  await t.resolves(fc.assert(property, { numRuns: 30 }));
 });
 
 t.test("a live watch whose wait ends within a huge revision gets none of it, or all", async (t) => {

@@ -14,7 +14,7 @@ t.test("a reference is read as it was written, and a part of one is refused", as
     deepStrictEqual(decodeReference(record), { ...head, ...place });
     throws(() => decodeReference(record.subarray(0, -1)), LayoutError);
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });
 
 t.test("the bytes of a reference are those of format 18", async (t) => {

@@ -47,7 +47,7 @@ t.test("rows of every length come out of the chunks as they went in", async (t) 
       fc.integer({ min: 0, max: 2.5 * CHUNK_BYTES }).map((length) => pattern(length)),
     ),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(row, { maxLength: 12 }), (rows) => {
       const { progress, contents } = cut(rows);
       const chain = new ChunkChain(crypto);

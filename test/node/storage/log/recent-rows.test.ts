@@ -47,5 +47,5 @@ t.test("recent rows read like an environment that has them, in every phase of a 
     for (const step of phases) step();
     deepStrictEqual(recent.seal(), []);
   });
-  fc.assert(property, { numRuns: 200 });
+  await fc.assert(property, { numRuns: 200 });
 });

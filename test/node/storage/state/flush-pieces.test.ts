@@ -56,7 +56,7 @@ t.test("the pieces give the rows that one commit gives, and only the last has th
         deepStrictEqual([...pieced.range(table, all)], [...whole.range(table, all)]);
     },
   );
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });
 
 t.test("scattered rows count a page each, and neighbours share a piece", async (t) => {

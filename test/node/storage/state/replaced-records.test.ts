@@ -146,7 +146,7 @@ t.test("a drop of many or of large records goes in steps, and misses none", asyn
     });
     const [old, gone] = [record(new Uint8Array(valueBytes)), new Set<string>()];
     const steps: number[] = [];
-    for (const drop = new ReplacedDrop(5); !drop.isDone && steps.length < 10; ) {
+    for (const drop = new ReplacedDrop(5); !drop.isDone && steps.length < 10;) {
       const removals = drop.step({
         eventRows: (_revision, part) => rows.slice(part),
         replaced: (key) => (gone.has(keyText(key)) ? [] : [old]),

@@ -61,7 +61,7 @@ t.test("the name of a key may have colons", async (t) => {
 
 t.test("no damaged byte makes reading or comparing throw", async () => {
   const whole = valuesOf("deployments/shop/web")[0]!;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 4, max: whole.length - 1 }), fc.nat(255), (index, byte) => {
       textOf(whole.with(index, byte));
       changeLines(whole, whole.with(index, byte), {});

@@ -7,7 +7,7 @@ import { AWKWARD_TEXT } from "../../../framework/etcd/awkward-text.ts";
 import { fc } from "../../../framework/fast-check.ts";
 
 t.test("both versions of YAML read every text as itself", async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(AWKWARD_TEXT, AWKWARD_TEXT, (name, text) => {
       const tree = { data: { [`${name}`.replace(/^<<$/, "")]: text }, list: [text] };
       for (const version of ["1.1", "1.2"] as const)

@@ -314,7 +314,7 @@ async function rest(ms: number, { job, room }: BackupContext): Promise<void> {
 async function follow(run: Run, cycles: Cycles, everyMs: number, context: RunContext): Promise<never> {
   const { job, writer, uploads } = context;
   const memory = new IdleMemory();
-  for (let isFailing = false; ; ) {
+  for (let isFailing = false; ;) {
     uploads?.wake();
     if (everyMs >= LONG_PAUSE_MS) await memory.release();
     await rest(everyMs, context);

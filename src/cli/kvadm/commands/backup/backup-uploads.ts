@@ -115,7 +115,7 @@ export class Uploads {
   }
 
   async #catchUp(job: Job): Promise<void> {
-    for (let failures = 0; this.#isDue && !job.signal.aborted; ) {
+    for (let failures = 0; this.#isDue && !job.signal.aborted;) {
       const isNews = failures > 0 || this.untilMs === undefined;
       this.#isDue = false;
       try {

@@ -53,7 +53,7 @@ export async function pastBatch(
   const { scope, next: from } = cursor;
   const changes: EtcdChange[] = [];
   let bytes = 0;
-  for (let skip = 0; ; ) {
+  for (let skip = 0; ;) {
     const page = await port
       .with({ signal })
       .follow({ ...scope, from, skip, waits: false })
@@ -81,7 +81,7 @@ export async function catchUpBatch(
 ): Promise<WatchBatch> {
   const changes: EtcdChange[] = [];
   let bytes = 0;
-  for (let from = next; ; ) {
+  for (let from = next; ;) {
     const batch = await pastBatch({ scope, next: from }, upTo, source);
     for (const change of batch.changes) {
       changes.push(change);

@@ -84,7 +84,7 @@ export class Feed {
 
   /** Tries to extend `recent` back to this revision. It starts over if the scope widens meanwhile. */
   async reachBack(revision: number): Promise<void> {
-    for (let tried: Backfill | undefined; tried === undefined || tried !== this.#backfill; ) {
+    for (let tried: Backfill | undefined; tried === undefined || tried !== this.#backfill;) {
       this.#backfill ??= new Backfill(this.#api.port, this.scope, this.recent);
       tried = this.#backfill;
       await tried.reach(revision);

@@ -30,9 +30,7 @@ export interface Creation extends Settings {
 }
 
 export type CheckedRequest =
-  | Creation
-  | { readonly kind: "cancel"; readonly watchId: bigint }
-  | { readonly kind: "progress" | "empty" };
+  Creation | { readonly kind: "cancel"; readonly watchId: bigint } | { readonly kind: "progress" | "empty" };
 
 /** Yields a stream's requests in order. They are queued, so their size must be bounded for any input. */
 export function checkedRequests(
