@@ -35,7 +35,7 @@ async function writeCommonJs(entry) {
  * include the rest of the manual.
  */
 function readme() {
-  return ["client", "client-keys", "client-coordination", "recipes"]
+  return ["client", "client-keys", "client-coordination", "configuration", "recipes"]
     .map((name) => readFileSync(`../docs/guides/${name}.md`, "utf8"))
     .join("\n")
     .replaceAll('"kvd/client"', '"kvd-client"')

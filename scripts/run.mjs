@@ -121,6 +121,7 @@ const PROGRAMS = {
     manual: ["bench/commands/manual.ts", "every measurement in docs/reference/performance.md"],
     compare: ["bench/commands/compare.ts", "two commits or checkouts, side by side"],
     operations: ["bench/commands/operations.ts", "every operation and interface versus etcd, at two sizes"],
+    configuration: ["bench/commands/configuration.ts", "kvcli apply and client.live, by the number of keys"],
     latency: ["bench/commands/latency.ts", "single puts and gets, on cold and warm nodes"],
     peers: ["bench/commands/peers.ts", "kvd versus etcd and ZooKeeper"],
     kubernetes: ["bench/commands/kubernetes.ts", "a real kube-apiserver on kvd and on etcd"],

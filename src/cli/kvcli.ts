@@ -1,3 +1,4 @@
+import { applyCommand } from "./kvcli/commands/apply.ts";
 import { benchCommand } from "./kvcli/commands/bench.ts";
 import { delCommand } from "./kvcli/commands/del.ts";
 import { diffCommand } from "./kvcli/commands/diff.ts";
@@ -33,7 +34,7 @@ const TASKS = {
   "Test keys in scripts": [waitCommand, assertCommand],
   "Expire keys": [ttlCommand, touchCommand, leaseCommand],
   "Coordinate programs": [lockCommand, electCommand],
-  "Copy data": [exportCommand, importCommand],
+  "Copy data": [applyCommand, exportCommand, importCommand],
   "Test the connection": [pingCommand, latencyCommand],
 };
 

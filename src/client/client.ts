@@ -37,6 +37,7 @@ import { Dispatcher } from "./calls/dispatcher.ts";
 import { firstResult } from "./calls/first-result.ts";
 import type { ClientSystem } from "./calls/links.ts";
 import { atKey, nodeAt, REPLICA } from "./calls/target.ts";
+import { Live, type LiveOptions } from "./live/live.ts";
 import type { HeldLease } from "./locks/held-lease.ts";
 import { Leadership } from "./locks/leadership.ts";
 import { Leases } from "./locks/leases.ts";
@@ -136,7 +137,7 @@ type Restriction = Pick<ClientSession, "rights" | "proxy" | "calls" | "writer"> 
   readonly updates: UpdateQueue;
 };
 
-export type Seams = Pick<ClientSystem, "clock" | "timers" | "random" | "bounds">;
+export type Seams = Pick<ClientSystem, "clock" | "timers" | "random" | "bounds" | "warn">;
 /** A client uses the network unless another transport is supplied. */
 type System = ClientSystem | (Seams & { readonly calls: Calls });
 
@@ -516,6 +517,14 @@ export class Client {
     validateOptions("option", options, READ_NAMES.watch);
     const { now, ...others } = options;
     return now ? this.#watches.beginNow(others) : this.#watches.begin(others);
+  }
+
+  /**
+   * Keeps a validated value up to date with a key or a prefix. It changes only at the end of a revision, and an invalid
+   * change leaves the last good value in place. Rejects with `bad_value` if the first value is invalid.
+   */
+  live<Value>(options: LiveOptions<Value>): Promise<Live<Value>> {
+    return Live.open({ watches: this.#watches, warn: this.#system.warn }, options);
   }
 
   /**

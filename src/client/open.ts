@@ -25,6 +25,8 @@ export { parseRequestId } from "../core/calls/request-id.ts";
 export type { Modification } from "./arguments/operations.ts";
 export type { TxnCompare, TxnDo, TxnRequest } from "./arguments/txn.ts";
 export type { Client } from "./client.ts";
+export type { Live, LiveOptions } from "./live/live.ts";
+export type { Schema } from "./live/schema.ts";
 export type { HeldLease } from "./locks/held-lease.ts";
 export type { Leadership } from "./locks/leadership.ts";
 export type { Lock } from "./locks/lock.ts";
@@ -42,6 +44,7 @@ refuseSurplusArguments(Client.prototype, {
   restore: 0,
   diff: 0,
   watch: 0,
+  live: 0,
   grantLease: 0,
   putJson: 0,
   getText: 0,

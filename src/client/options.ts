@@ -210,6 +210,8 @@ export interface WatchOptions extends IntervalOptions, AtOptions {
   readonly previous?: boolean;
   /** Adds progress events: one at the start, then one every few seconds while nothing changes. */
   readonly progress?: boolean;
+  /** Internal: how long a node waits for a change before it reports progress. */
+  readonly waitMs?: number;
   /** Timeout for the first response. After that, the watch retries indefinitely. */
   readonly timeoutMs?: number;
   /** Cancels the watch and ends the iteration. */

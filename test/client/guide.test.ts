@@ -13,7 +13,7 @@ import {
 import { REPOSITORY } from "../framework/repository.ts";
 import { runExample } from "../framework/simulation/manual-example.ts";
 
-const GUIDE = ["client", "client-keys", "client-coordination", "recipes"]
+const GUIDE = ["client", "client-keys", "client-coordination", "configuration", "recipes"]
   .map((name) => readFileSync(join(REPOSITORY, `docs/guides/${name}.md`), "utf8"))
   .join("\n");
 

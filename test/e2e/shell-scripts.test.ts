@@ -35,19 +35,20 @@ function script(title: string, text: string, stdout: string, skip: string | fals
   });
 }
 
-const manual = ["recipes", "testing", "kvcli"]
+const manual = ["configuration", "recipes", "testing", "kvcli"]
   .map((name) => readFileSync(join(REPOSITORY, `docs/guides/${name}.md`), "utf8"))
   .join("\n");
-const [configuration, worker, register, discover, cron, unitTest] = [
+const [pipeline, configuration, worker, register, discover, cron, unitTest] = [
   ...manual.matchAll(/```sh\n(.*?)\n```/gs),
 ].map(([, recipe]) => recipe);
 
 script(
-  "recipe: the program reloads each configuration",
-  `program reload 'cat app.cfg >>seen'
-  kvcli put app/cfg one -q
+  "guide: a pipeline applies what was reviewed, and the service reloads each configuration",
+  `program reload 'jq -j .mode app.json >>seen'
+  deploy() { echo "mode: $1" >config.yaml; { ${pipeline}; } >log 2>&1; }
+  deploy one
   ${configuration} &
-  await one seen; kvcli put app/cfg two -q; await two seen; cat seen`,
+  await one seen; deploy two; await two seen; cat seen`,
   "onetwo",
 );
 

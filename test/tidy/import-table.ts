@@ -135,7 +135,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     exceptions: { "src/node/recorder/capture-file.ts": { parts: ["files"], outside: ["node:*"] } },
   },
   client: {
-    layers: ["arguments", "calls", "ranges", "watches", "locks", "past"],
+    layers: ["arguments", "calls", "ranges", "watches", "live", "locks", "past"],
     parts: ["base", "kv", "transport", "wire", "admission", "calls"],
     exceptions: { "src/client/open.ts": { parts: ["io"] } },
   },
@@ -265,8 +265,9 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   import: {
     parts: ["base", "kv", "client", "text", "files"],
-    outside: ["dotenv", "papaparse", "properties-file/parser", "zod", "node:crypto"],
+    outside: ["dotenv", "papaparse", "properties-file/parser", "yaml", "zod", "node:crypto"],
   },
+  apply: { parts: ["base", "kv", "wire", "client", "text"], outside: ["node:*"] },
   processes: { parts: ["base", "io"], outside: ["node:*"] },
   load: { parts: ["base", "io", "client", "text"], outside: ["node:*"] },
   monitor: {
@@ -320,20 +321,21 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     files: ["src/node/runtime/members/backup-principal.ts"],
     outside: ["yauzl", "protobufjs/minimal.js", "yaml", "zod", "node:*"],
   },
+  history: {
+    parts: ["base", "kv", "client", "io", "files", "storage", "backup"],
+    files: ["src/tools/migration/snapshot/scratch-file.ts"],
+    outside: ["node:os"],
+  },
   kube: {
     layers: ["objects", "past", "files"],
     // The console's page runs `objects/` in a browser.
     parts: [],
     outside: ["cborg", "protobufjs/minimal.js", "yaml"],
     exceptions: {
-      "src/tools/kube/past/backup.ts": {
-        parts: ["base", "kv", "client", "io", "files", "storage", "backup", "migration"],
-        outside: ["node:os"],
-      },
       "src/tools/kube/files/": {
         parts: ["base", "kv", "client", "storage", "migration"],
       },
-      "src/tools/kube/past/": { parts: ["base", "kv", "client", "io", "text"] },
+      "src/tools/kube/past/": { parts: ["base", "kv", "client", "io", "text", "history"] },
     },
   },
   daemon: {
@@ -385,7 +387,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     ],
     outside: ["node:*"],
     // These run in a process of their own, so the gateway knows nothing of Kubernetes.
-    exceptions: { "src/gateway/process/console/kube-": { parts: ["kube", "backup"] } },
+    exceptions: { "src/gateway/process/console/kube-": { parts: ["kube", "history", "backup"] } },
   },
   diagnosis: {
     parts: [
@@ -430,8 +432,10 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "monitor",
       "backup",
       "migration",
+      "history",
       "kube",
       "import",
+      "apply",
       "load",
       "members",
       "shards",

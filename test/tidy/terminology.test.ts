@@ -39,7 +39,7 @@ const ASSERTIONS = ["assert", "present"];
 const CODE_TERMS: readonly (readonly [term: RegExp, paths: RegExp])[] = [
   [/\b(?:(?<!\b(?:in|up) )front|door|figure|founding|founded|founder)s?\b/, /./],
   // A key prefix is a folder.
-  [/\b(?:sub)?folders?\b/, /^(?!.*(?:\/console\/|\/ls\.|\/usage|e2e\/recovery))/],
+  [/\b(?:sub)?folders?\b/, /^(?!.*(?:\/console\/|client\/live\/|\/ls\.|\/usage|e2e\/recovery))/],
   // The simulator's timeline consists of moments.
   [/\bmoments?\b/, /^src\/(?!lab\/|cli\/kvlab\/)|backup|kube/],
   // Windows, queues and failing cases do shrink.

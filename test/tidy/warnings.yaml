@@ -101,6 +101,8 @@ cli/kvcli/kube/restore.ts:
   is omitted: Kubernetes recreates the object, or the command fails
   warning: the manifests show the objects as they were; Kubernetes may need another step
   there is nothing to restore: it explains the empty output
+cli/kvcli/past/period-history.ts:
+  are missing: every listed change is true, and the output names the period that no source has
 cli/shared/capture/coverage.ts:
   is missing: a node did not answer, and the result lists it
 cli/shared/program/job.ts:
@@ -108,6 +110,10 @@ cli/shared/program/job.ts:
 cli/shared/syntax/time-option.ts:
   using the first: the clocks differ by under a minute, and the user's own is used
 
+client/live/live.ts:
+  message: the application keeps the last valid value, and has no handler for the reason
+system/io/open-system.ts:
+  KvdWarning: it prints the warnings of client/live/live.ts
 tools/backup/recovery/best-path.ts:
   reason: another source reaches the same slot
 tools/backup/remote/remote-backup.ts:

@@ -110,6 +110,7 @@ const WATCH: Names<CurrentWatchOptions> = {
   ...REQUEST_NAMES,
   previous: "flag",
   progress: "flag",
+  waitMs: "timeout",
   onOutage: "function",
 };
 const CHANGES: Names<ChangesOptions> = {

@@ -72,6 +72,8 @@ export interface ClientSystem {
   readonly crypto: Crypto;
   /** BOUNDS by default. */
   readonly bounds?: Bounds | undefined;
+  /** Reports a problem for which the application has no handler. */
+  readonly warn?: (message: string) => void;
   /** Absent where hosts are IP addresses only. */
   readonly lookup?: Lookup;
   /** The key for an encrypted cluster. Without it the links are unencrypted. */

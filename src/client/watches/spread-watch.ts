@@ -12,7 +12,7 @@ import type { EventItem } from "../../core/wire/reply-messages.ts";
 import { MOVED_RETRY_MS } from "../calls/sections.ts";
 import type { WatchEvent } from "../replies.ts";
 import type { WatchPage, WatchPlan, WatchSource } from "./watch-poll.ts";
-import { eventsOf, markMidDelete, pollPage, WAIT_MS } from "./watch-poll.ts";
+import { eventsOf, markMidDelete, pollPage } from "./watch-poll.ts";
 import type { Cursor, Lane, Unfinished, WatchPosition } from "./watch-position.ts";
 import {
   advanced,
@@ -123,7 +123,7 @@ export class SpreadWatch {
 
   /** The next events of any one group; empty after a wait for a move. Call `pass` for each of them. */
   async next(): Promise<readonly WatchEvent[]> {
-    return (await this.#page(WAIT_MS)) ?? [];
+    return (await this.#page(this.#plan.waitMs)) ?? [];
   }
 
   /** Call before delivering an event. */

@@ -9,9 +9,6 @@ import type { RequestOptions, WatchOptions } from "../options.ts";
 import type { KeyChange, WatchEvent } from "../replies.ts";
 import type { Cursor } from "./watch-position.ts";
 
-/** How long a node waits for a change before it reports progress. */
-export const WAIT_MS = 5_000;
-
 export type WatchPage = Extract<ReplyBody, { kind: "events" }>;
 
 /** The part of `Caller` that a watch uses. */
@@ -24,6 +21,8 @@ export interface WatchPlan extends KeyInterval {
   readonly atMs?: number;
   readonly previous: boolean;
   readonly progress: boolean;
+  /** How long a node waits for a change before it reports progress. */
+  readonly waitMs: number;
   /** How the current revision is read for a watch that starts now. */
   readonly consistency: Consistency;
   /** Timeout for the first response. After that, the watch retries indefinitely. */

@@ -6,7 +6,7 @@ import { type Listing, listLanes } from "./listing.ts";
 import { SpreadWatch } from "./spread-watch.ts";
 import { formatCursor } from "./watch-cursor.ts";
 import type { WatchPlan, WatchSource } from "./watch-poll.ts";
-import { eventsOf, markMidDelete, pollPage, WAIT_MS } from "./watch-poll.ts";
+import { eventsOf, markMidDelete, pollPage } from "./watch-poll.ts";
 import { type Cursor, cursorAt, hasOneRevision, type Offset } from "./watch-position.ts";
 
 /** Undefined once the watch has ended. */
@@ -147,7 +147,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     // Lets the first page be garbage-collected.
     this.#first = Promise.resolve([]);
     const read = async (): Promise<Page> =>
-      this.#hasEnded() ? undefined : await (this.#spread?.next() ?? this.#ask(WAIT_MS));
+      this.#hasEnded() ? undefined : await (this.#spread?.next() ?? this.#ask(this.#plan.waitMs));
     return this.#unlessEnded(
       throughOutages(read, this.#source.timers, this.#stop.signal, (error, isFirst) => {
         if (isFirst) this.#plan.onOutage?.(error);

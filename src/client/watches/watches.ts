@@ -14,6 +14,8 @@ import { Watch } from "./watch.ts";
 import { parseCursor } from "./watch-cursor.ts";
 import { cursorAt } from "./watch-position.ts";
 
+const WAIT_MS = 5_000;
+
 /** Tracks a client's watches. */
 export class Watches {
   readonly #caller: Caller;
@@ -46,6 +48,7 @@ export class Watches {
       cursor: start,
       previous: options.previous ?? false,
       progress: options.progress ?? false,
+      waitMs: options.waitMs ?? WAIT_MS,
       timeoutMs: options.timeoutMs ?? this.#caller.timeoutMs,
       consistency,
       onOutage: options.onOutage,

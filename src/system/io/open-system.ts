@@ -18,6 +18,7 @@ export async function openSystem() {
     crypto: new SystemCrypto(),
     unfragmentedBytes,
     fragmentedPackets,
+    warn: (message: string): void => process.emitWarning(message, "KvdWarning"),
     probe: probeUdp,
     lookup: systemLookup(network.families),
   };

@@ -2,6 +2,7 @@ import { hinted, usageError } from "../../core/base/program-error.ts";
 import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
 import type { FoundEntry } from "./entry.ts";
 import { entryOfFields, entryOfLine, entryOfRecord, type RecordSource, storedValueOf } from "./records.ts";
+import { entriesOfTree } from "./tree-entries.ts";
 
 type JsonObject = Extract<Json, { kind: "object" }>;
 
@@ -18,7 +19,11 @@ const BESIDE_LIST: ReadonlyMap<string, RegExp> = new Map([
 ]);
 
 /** Reads JSON: an array of records, an object around one, a map of keys to values, or one record on each line. */
-export function entriesOfDocument(text: string, source: RecordSource): readonly FoundEntry[] {
+export function entriesOfDocument(
+  text: string,
+  source: RecordSource,
+  mayNest: boolean,
+): readonly FoundEntry[] {
   const json = parseJson(Buffer.from(text), "refused");
   if (typeof json === "string") return entriesOfLines(text, json, source);
   if (json.kind === "array") return entriesOfList(json.items, source);
@@ -26,6 +31,7 @@ export function entriesOfDocument(text: string, source: RecordSource): readonly 
   const { members } = json;
   const names = [...members.keys()].map((name) => name.toLowerCase().replace(/_b64$/, ""));
   const isDump = source.format !== "json";
+  if (mayNest && !isDump && !hasRecords(json, names)) return entriesOfTree(json);
   if (names.includes("key") && (isDump || names.includes("value")))
     return [entryOfRecord(json, "entry 1 (an object with a key and a value is one entry)", source, "line")];
   if (source.format === "etcd" && (members.has("header") || members.has("kvs")))
@@ -48,6 +54,14 @@ export function entriesOfDocument(text: string, source: RecordSource): readonly 
       `${source.format} does not export such an object: if its values are base64, convert it with jq to_entries; otherwise read it as json`,
     );
   return [...members].map(([key, { value }], index) => entryOfMember(key, value, `entry ${index + 1}`));
+}
+
+/** Whether an object is one record, or a list of records as kvd or etcd prints it. Settings may have the same names. */
+function hasRecords({ members }: JsonObject, names: readonly string[]): boolean {
+  if (names.length === 2 && names.includes("key") && names.includes("value")) return true;
+  if (members.has("create_revision") || (members.has("header") && members.has("kvs"))) return true;
+  const others = names.filter((name) => !BESIDE_LIST.has(name));
+  return members.has("revision") && others.length === 1 && ["items", "records"].includes(others[0] ?? "");
 }
 
 function entriesOfList(items: readonly Json[], source: RecordSource): readonly FoundEntry[] {

@@ -17,6 +17,7 @@ import type { ImportFormat } from "./format.ts";
 import { entriesOfProperties } from "./properties-entries.ts";
 import { entryOfLine } from "./records.ts";
 import { entriesOfRedis } from "./redis-entries.ts";
+import { entriesOfTree } from "./tree-entries.ts";
 
 /** The limit for a JSON line. It fits the longest key and value with every byte escaped. */
 const LINE_LENGTH_MAX = 10_000_000;
@@ -27,7 +28,9 @@ const DOCUMENT_FIELDS_MAX = 4_000_000;
 const APPENDED_LINE_END = "\u0a0d";
 
 export interface ReadOptions {
-  readonly format: ImportFormat;
+  readonly format: ImportFormat | "yaml";
+  /** In a `tree`, JSON may be nested, and a repeated key is left to `check`. */
+  readonly shape: "flat" | "tree";
   /** Whether the user named the format, rather than the file's extension or the default. */
   readonly isNamed: boolean;
   /** Whether a table has a header. */
@@ -47,7 +50,7 @@ export async function entriesIn(read: Rereadable, options: ReadOptions): Promise
   let isFormatInDoubt = !isNamed;
   try {
     const whole =
-      format === "jsonl" ? undefined : wholeEntries(await textOf(read(), format), format, options);
+      format === "jsonl" ? undefined : await wholeEntries(await textOf(read(), format), format, options);
     const entries: Entries = () => whole ?? lineEntries(read(), options);
     await validate(entries, isNamed, (found) => {
       isFormatInDoubt = false;
@@ -102,7 +105,7 @@ async function* lineEntries(
   }
 }
 
-async function textOf(pieces: AsyncIterable<Uint8Array>, format: ImportFormat): Promise<string> {
+async function textOf(pieces: AsyncIterable<Uint8Array>, format: ReadOptions["format"]): Promise<string> {
   const bytes = await joinedUpTo(pieces, DOCUMENT_BYTES_MAX, () => tooLarge(`${DOCUMENT_BYTES_MAX} bytes`));
   const text = decodedText(bytes);
   if (text === undefined && format === "properties")
@@ -133,24 +136,28 @@ function tooLarge(limit: string): Error {
   );
 }
 
-function wholeEntries(
+async function wholeEntries(
   text: string,
-  format: Exclude<ImportFormat, "jsonl">,
-  { isNamed, hasHeader, isTsv, isLiteral, warn }: ReadOptions,
-): readonly FoundEntry[] {
+  format: Exclude<ReadOptions["format"], "jsonl">,
+  { shape, isNamed, hasHeader, isTsv, isLiteral, warn }: ReadOptions,
+): Promise<readonly FoundEntry[]> {
+  const unique = (entries: readonly FoundEntry[]) =>
+    shape === "tree" ? entries : lastOfEachKey(entries, warn);
   switch (format) {
+    case "yaml":
+      return entriesOfTree((await import("./yaml-json.ts")).jsonOfYaml(text));
     case "json":
     case "consul":
     case "etcd":
-      return entriesOfDocument(text, { format, isNamed, warn });
+      return entriesOfDocument(text, { format, isNamed, warn }, shape === "tree");
     case "csv":
       return entriesOfCsv(text, hasHeader, isTsv, warn);
     case "redis":
       return entriesOfRedis(text);
     case "env":
-      return lastOfEachKey(entriesOfEnv(text, isLiteral), warn);
+      return unique(entriesOfEnv(text, isLiteral));
     case "properties":
-      return lastOfEachKey(entriesOfProperties(text), warn);
+      return unique(entriesOfProperties(text));
     default:
       return unreachable(format);
   }

@@ -52,6 +52,7 @@ function begin({ from = 0, ...plan }: Partial<WatchPlan> & { from?: number } = {
       cursor: { marks: [{ start: text("a"), end: text("b"), from }] },
       previous: false,
       progress: false,
+      waitMs: 5000,
       timeoutMs: 700,
       consistency: { level: "linearizable" },
       ...plan,

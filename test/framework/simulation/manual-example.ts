@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { z } from "zod";
 import type { Client } from "../../../src/client/client.ts";
 import { json, text } from "../../../src/client/text.ts";
 import { KvdError } from "../../../src/core/base/errors.ts";
@@ -19,6 +20,7 @@ function compiled(code: string): Example {
     "parseRequestId",
     "text",
     "json",
+    "z",
     inner,
   ) as Example;
 }
@@ -29,7 +31,7 @@ export async function runExample(code: string): Promise<void> {
   world.isUpgraded = true;
   const client = world.client();
   await world.resolve(
-    compiled(code)(client, () => world.client(), assert, KvdError, parseRequestId, text, json),
+    compiled(code)(client, () => world.client(), assert, KvdError, parseRequestId, text, json, z),
   );
   client.close();
 }

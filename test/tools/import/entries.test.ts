@@ -17,6 +17,7 @@ async function read(format: ImportFormat, text: string | Uint8Array, options: Pa
   const defaults = { isNamed: true, hasHeader: true, isTsv: false, isLiteral: false, check: () => {} };
   const entries = await entriesIn(pieces, {
     ...defaults,
+    shape: "flat",
     format,
     warn: (one) => warnings.push(one),
     ...options,

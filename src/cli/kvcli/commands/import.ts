@@ -12,7 +12,7 @@ import { withClient } from "../../shared/session/session.ts";
 import { timeLimited } from "../../shared/session/time-limit.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { FENCE_OPTION, fencedOptionsOf } from "../data/data-options.ts";
-import { FORMAT_OPTIONS, importFormatOf, withEntries } from "../data/import-source.ts";
+import { FORMAT_OPTIONS, importFormatOf, LITERAL_OPTION, withEntries } from "../data/import-source.ts";
 
 /** The number of parsed entries that a dry run shows. */
 const SHOWN_KEYS = 5;
@@ -36,10 +36,7 @@ export const importCommand: Command = {
     ...FENCE_OPTION,
     file: { alias: "f", type: "string", describe: "read this file instead of stdin" },
     ...FORMAT_OPTIONS,
-    literal: {
-      type: "boolean",
-      describe: "store $NAME and other shell syntax in an environment file as text",
-    },
+    ...LITERAL_OPTION,
   },
   examples: [
     ["$0 import < all.jsonl", "stop if a key already exists with a different value"],

@@ -19,7 +19,7 @@ import { withPrefixClient } from "../data/prefix-client.ts";
 import { differenceFields } from "../past/difference-lines.ts";
 import { KeyReport } from "../past/key-report.ts";
 import { atOf, tellRevision } from "../past/points.ts";
-import { confirmRestore, restoreCommandLine, revisionFields } from "../past/restore-command.ts";
+import { confirmChange, restoreCommandLine, revisionFields } from "../past/restore-command.ts";
 import { intervalOf, intervalOptions, namesRange } from "./del-range.ts";
 
 /** The number of keys listed per action, except in a dry run. */
@@ -132,7 +132,7 @@ async function restoreKeys(run: Run, client: Client, keys: KeysOptions, wanted: 
   const planned = await showPlan(run, job, report, { ...keys, ...how });
   const writes = planned.put + planned.delete;
   if (args.flag("dry-run") || writes === 0) return EXIT_CODES.done;
-  await confirmRestore(run, "keys");
+  await confirmChange(run, "restore these keys?");
   const again = writes >= LONG_KEYS_MIN ? repeatOption(wanted, job) : undefined;
   if (again !== undefined) print(run, { note: `kvcli: if this is interrupted, repeat it with ${again}\n` });
   const counts = await apply(job, report, writes + planned.leave);

@@ -41,7 +41,7 @@ export async function changeJobOf(run: Run): Promise<ChangeJob | undefined> {
   return { command, environment: await jobEnvironment(run) };
 }
 
-export type CommandInput = Exclude<WatchEvent, { kind: "progress" }>;
+export type Change = Exclude<WatchEvent, { kind: "progress" }>;
 
 /** How a command terminated: with an exit code or by a signal. */
 type CommandEnd =
@@ -50,16 +50,19 @@ type CommandEnd =
   /** The command failed to start. */
   | { readonly kind: "failed"; readonly message: string };
 
-/**
- * Runs a shell command for a change and waits for it. The command gets the change in its environment and the value
- * on stdin, which is empty for a delete.
- */
+/** What a command receives. An undefined variable is removed from its environment. */
+export interface CommandInput {
+  readonly variables: Readonly<Record<string, string | undefined>>;
+  readonly stdin: Uint8Array | undefined;
+}
+
+/** Runs a shell command for a change and waits for it. */
 export function runForChange(
   { command, environment }: ChangeJob,
-  change: CommandInput,
+  { variables, stdin }: CommandInput,
   terminal: Terminal,
 ): Promise<CommandEnd> {
-  const env = { ...environment, ...changeVariables(change) };
+  const env = { ...environment, ...variables };
   const child = spawn(...inheritingNohup("/bin/sh", ["-c", command]), {
     env,
     stdio: ["pipe", "pipe", "pipe"],
@@ -68,7 +71,7 @@ export function runForChange(
   child.stderr.setEncoding("utf8").on("data", (text: string) => terminal.err(text));
   // The command does not have to read its input.
   child.stdin.on("error", () => undefined);
-  child.stdin.end(change.kind === "put" ? change.record.value : undefined);
+  child.stdin.end(stdin);
   const handOverOutputs = (): void => {
     handOver(child.stdout, 1);
     handOver(child.stderr, 2);
@@ -105,9 +108,9 @@ function handOver(output: Readable, descriptor: number): void {
 }
 
 /** `KVD_KEY` is omitted if an environment variable cannot hold the key. */
-function changeVariables(change: CommandInput): Readonly<Record<string, string | undefined>> {
+export function inputOf(change: Change): CommandInput {
   const key = utf8Text(change.key);
-  return {
+  const variables = {
     KVD_EVENT: change.kind,
     KVD_REVISION: `${change.revision}`,
     KVD_ENDS_REVISION: change.endsRevision ? "1" : "0",
@@ -115,6 +118,7 @@ function changeVariables(change: CommandInput): Readonly<Record<string, string |
     KVD_KEY_B64: Buffer.from(change.key).toString("base64"),
     ...(change.kind === "put" ? putVariables(change) : { KVD_VERSION: undefined, KVD_LEASE: undefined }),
   };
+  return { variables, stdin: change.kind === "put" ? change.record.value : undefined };
 }
 
 function putVariables({ record }: PutChange): Readonly<Record<string, string | undefined>> {

@@ -1,3 +1,4 @@
+import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import type { Client } from "../../../client/client.ts";
 import type { WatchOptions } from "../../../client/options.ts";
 import type { WatchEvent } from "../../../client/replies.ts";
@@ -6,9 +7,7 @@ import type { Watch } from "../../../client/watches/watch.ts";
 import { offsetOf } from "../../../client/watches/watch-cursor.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
-import type { Timer } from "../../../core/base/seams.ts";
 import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
-import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { keepSigtermFatal, untilInterrupted } from "../../../system/processes/signals.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
@@ -17,6 +16,7 @@ import { print, printResult, warn } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { interrupted, namedTimeoutOf, timeoutOf } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
+import { keepSnapshot } from "../config/snapshot-file.ts";
 import { bursts } from "../data/bursts.ts";
 import { eventResult } from "../data/change-lines.ts";
 import { keyOf } from "../data/data-options.ts";
@@ -24,7 +24,8 @@ import { withPrefixClient } from "../data/prefix-client.ts";
 import { replaceFile } from "../data/replace-file.ts";
 import { DECODE_OPTIONS, decoderOf } from "../kube/options.ts";
 import { atOf, tellRevisionAt } from "../past/points.ts";
-import { type ChangeJob, type CommandInput, changeJobOf, endText, runForChange } from "./watch-command.ts";
+import { type Change, type ChangeJob, changeJobOf, endText, inputOf, runForChange } from "./watch-command.ts";
+import { closeInTime, type Follower, unchanged } from "./watch-follower.ts";
 
 /** `kvcli watch KEY` or `--prefix P`: streams changes exactly once, in order, until Ctrl-C or a timeout. */
 export const watchCommand: Command = {
@@ -47,7 +48,7 @@ export const watchCommand: Command = {
     progress: { type: "boolean", describe: "also print the current revision while the watch is idle" },
     write: {
       type: "string",
-      describe: "keep this file in sync with the value; a delete leaves the file unchanged",
+      describe: "keep this file equal to the key's last value, or to the prefix as a JSON object",
     },
     exec: { type: "string", describe: "run this shell command for each change, and exit if it fails" },
     debounce: {
@@ -67,6 +68,7 @@ export const watchCommand: Command = {
       "$0 watch app/cfg --write /etc/app.cfg --exec 'systemctl reload app'",
       "write a configuration file now and after each change",
     ],
+    ["$0 watch --prefix app/ --write app.json --exec ./reload", "the same for all keys of a prefix, as JSON"],
     [
       `$0 watch app/cfg --now --exec '[ $KVD_EVENT = delete ] || ./deploy'`,
       "pass the value on stdin; KVD_EVENT is put or delete",
@@ -115,7 +117,9 @@ function watchOptionsOf(run: Run): WatchOptions {
   const cursor = args.optionalText("cursor");
   if (cursor !== undefined && (from !== undefined || args.flag("now")))
     throw usageError("--cursor cannot be used with --from or --now");
-  if (args.has("write") && key === undefined) throw usageError("--write requires a single key, not a prefix");
+  const needless = ["from", "at", "cursor", "prev", "progress"].find((name) => args.has(name));
+  if (args.has("write") && key === undefined && needless !== undefined)
+    throw usageError(`--${needless} cannot be used with --write for a prefix, which keeps its current state`);
   return {
     ...(key === undefined ? {} : { key: keyOf(args, key) }),
     ...(prefix === undefined ? {} : { prefix: keyBoundOf(args, prefix) }),
@@ -163,13 +167,6 @@ async function warnOfFutureStart(
   }
 }
 
-/** Closes the watch after the timeout. A watch that has not started by then fails with its own timeout error. */
-function closeInTime(watch: Watch | CurrentWatch, timeoutMs: number | undefined): Timer | undefined {
-  if (timeoutMs === undefined) return undefined;
-  const close = (): void => watch.close();
-  return new SystemTimers().after(timeoutMs, () => void watch.started.then(close, () => undefined));
-}
-
 async function follow(
   run: Run,
   client: Client,
@@ -184,17 +181,28 @@ async function follow(
     warnOfOutage(run, error);
   };
   const watch = client.watch({ ...options, signal, now, onOutage });
-  const reports = reportsOf(run, watch, signal, () => {
+  const onReady = (): void => {
     isListing = false;
-  });
+  };
+  const follower = { watch, signal, job, quietMs, onReady };
   const release = run.args.has("exec") ? keepSigtermFatal() : undefined;
+  try {
+    if (run.args.has("write") && options.prefix !== undefined)
+      await keepSnapshot(run, bytesOf(options.prefix), follower);
+    else await reportChanges(run, follower);
+  } finally {
+    release?.();
+  }
+}
+
+async function reportChanges(run: Run, { watch, signal, job, quietMs, onReady }: Follower): Promise<void> {
+  const reports = reportsOf(run, watch, signal, onReady);
   try {
     for await (const report of quietMs === undefined
       ? reports
-      : bursts(now ? wholeRevisions(reports) : reports, quietMs, merged))
+      : bursts(beginsNow(run.args) ? wholeRevisions(reports) : reports, quietMs, merged))
       if (!signal.aborted) await reportChange(run, report, signal, job);
   } finally {
-    release?.();
     watch.close();
     await reports.return(undefined);
   }
@@ -251,11 +259,7 @@ async function* reportsOf(
   } finally {
     timer?.cancel();
   }
-  if (signal.aborted || !run.args.flag("once")) return;
-  throw new ProgramError("timed out waiting for a change", {
-    reason: "negative",
-    code: "unchanged",
-  });
+  if (!signal.aborted && run.args.flag("once")) throw unchanged();
 }
 
 /** Listed keys have no timestamp. They come in key order, so a watch cannot resume from their revisions. */
@@ -305,12 +309,12 @@ function printEvent(run: Run, event: WatchEvent, result: Result): void {
 }
 
 interface Reported extends Report {
-  readonly change: CommandInput;
+  readonly change: Change;
   readonly signal: AbortSignal;
 }
 
 async function execute(run: Run, job: ChangeJob, { change, signal, from, before }: Reported): Promise<void> {
-  const end = await runForChange(job, change, run.terminal);
+  const end = await runForChange(job, inputOf(change), run.terminal);
   // Interruption by Ctrl-C does not count as a command failure.
   if (signal.aborted || (end.kind === "status" && end.status === 0)) return;
   const needsCursor = before !== undefined && offsetOf(before)?.skip !== 0;

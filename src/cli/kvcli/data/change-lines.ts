@@ -23,10 +23,14 @@ export function eventResult(run: Run, event: WatchEvent, cursor?: string): Resul
 
 /** Formats a key change as one line. In the `value` format a delete prints nothing. */
 export function changeResult(run: Run, change: KeyChange, previous?: KeyRecord, cursor?: string): Result {
+  const values = {
+    value: change.kind === "put" ? change.record.value : undefined,
+    previous: previous?.value,
+  };
   return {
     kind: "change",
     json: () => changeFields(change, { previous, cursor }, jsonRecord),
-    text: () => `${changeLine(change, previous, columnsOf(run.terminal))}\n`,
+    text: () => `${lineWithValues(changeWords(change), values, columnsOf(run.terminal))}\n`,
     value: change.kind === "put" ? [change.record.value, "\n"] : "",
   };
 }
@@ -82,10 +86,12 @@ export function authorText(author: ChangeAuthor): string {
 }
 
 /** Values are truncated to fit the terminal. */
-function changeLine(change: KeyChange, previous: KeyRecord | undefined, columns: number): string {
-  const parts = changeWords(change);
-  const values = change.kind === "put" ? [`value=${showKey(change.record.value)}`] : [];
-  if (previous !== undefined) values.push(`previous=${showKey(previous.value)}`);
+export function lineWithValues(
+  parts: readonly string[],
+  named: Readonly<Record<"value" | "previous", Uint8Array | undefined>>,
+  columns: number,
+): string {
+  const values = Object.entries(named).flatMap(([name, value]) => (value ? `${name}=${showKey(value)}` : []));
   const width = Math.floor((columns - parts.join("  ").length) / values.length) - 2;
   return [...parts, ...values.map((value) => shortened(value, Math.max(VALUE_CHARACTERS_MIN, width)))].join(
     "  ",

@@ -1,5 +1,6 @@
 import type { Options } from "yargs";
 import { printable } from "../../../system/text/key-text.ts";
+import type { ReadOptions } from "../../../tools/import/entries.ts";
 import type { Entries, FoundEntry } from "../../../tools/import/entry.ts";
 import { formatOfFile, IMPORT_FORMATS, type ImportFormat } from "../../../tools/import/format.ts";
 import type { Run } from "../../shared/program/command.ts";
@@ -16,6 +17,10 @@ export const FORMAT_OPTIONS: Readonly<Record<string, Options>> = {
   header: { type: "boolean", describe: "with --no-header, the first row of a CSV table is data" },
 };
 
+export const LITERAL_OPTION: Readonly<Record<string, Options>> = {
+  literal: { type: "boolean", describe: "store $NAME and other shell syntax in an environment file as text" },
+};
+
 export function importFormatOf({ args }: Run): ImportFormat {
   const named = IMPORT_FORMATS.find((name) => name === args.optionalText("format"));
   return named ?? formatOfFile(args.optionalText("file") ?? "");
@@ -26,12 +31,15 @@ export async function withEntries<T>(
   run: Run,
   check: (found: FoundEntry) => void,
   use: (entries: Entries) => Promise<T>,
+  shape: ReadOptions["shape"] = "flat",
 ): Promise<T> {
   const { args, terminal } = run;
   const file = args.optionalText("file") ?? "-";
   let count = 0;
-  const options = {
-    format: importFormatOf(run),
+  const isYaml = args.has("format") ? args.text("format") === "yaml" : /\.ya?ml$/i.test(file);
+  const options: ReadOptions = {
+    format: shape === "tree" && isYaml ? "yaml" : importFormatOf(run),
+    shape,
     isNamed: args.has("format"),
     hasHeader: !args.isNegated("header"),
     isTsv: /\.tsv$/i.test(file),

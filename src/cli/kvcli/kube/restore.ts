@@ -36,7 +36,7 @@ import { print, printResult, warn } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { timeOption } from "../../shared/syntax/time-option.ts";
 import { tellRevision } from "../past/points.ts";
-import { commandLine, confirmRestore, restoreCommandLine, revisionFields } from "../past/restore-command.ts";
+import { commandLine, confirmChange, restoreCommandLine, revisionFields } from "../past/restore-command.ts";
 import { pastFor } from "./past.ts";
 import {
   inRegistry,
@@ -166,7 +166,7 @@ async function carryOut(
   const plan = await inRegistry(run, makePlan);
   printPlan(run, plan);
   if (run.args.flag("dry-run") || isEmpty(plan)) return statusOf(plan);
-  await confirmRestore(run, "objects");
+  await confirmChange(run, "restore these objects?");
   const consequence = "some objects may have been restored; repeat the command for the rest";
   const undoLine = undoLineOf(run, plan);
   const stepOf = (one: Candidate): string => `${actionOf(one)} ${pathOf(one.name)}`;

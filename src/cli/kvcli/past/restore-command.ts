@@ -42,11 +42,11 @@ export function commandLine({ args }: Run, words: readonly string[]): string {
   return ["kvcli", ...words, ...connection].map(quoteWord).join(" ");
 }
 
-export async function confirmRestore({ args, terminal }: Run, things: string): Promise<void> {
+export async function confirmChange({ args, terminal }: Run, question: string): Promise<void> {
   if (args.flag("yes")) return;
   if (!terminal.isInteractive)
     throw notConfirmed("nothing was changed: --yes is required in non-interactive mode");
-  await demandYes(terminal, `restore these ${things}?`);
+  await demandYes(terminal, question);
 }
 
 export function revisionFields({ from, seen }: Restore): Json {

@@ -2,7 +2,12 @@ import type { Client } from "../../../client/client.ts";
 import type { KeyChange } from "../../../client/replies.ts";
 import { formatCursor, offsetOf } from "../../../client/watches/watch-cursor.ts";
 import { pointOfChange } from "../../../client/watches/watch-poll.ts";
-import { type Mark, nextRevisionOf, placedMarks } from "../../../client/watches/watch-position.ts";
+import {
+  type Mark,
+  nextRevisionOf,
+  placedMarks,
+  type WatchPosition,
+} from "../../../client/watches/watch-position.ts";
 import { compareBytes, equalBytes } from "../../../core/base/bytes.ts";
 import { hasCode, isStillDeleting } from "../../../core/base/errors.ts";
 import type { GroupId } from "../../../core/base/ids.ts";
@@ -98,10 +103,11 @@ export function revisionBefore(position: Position): number {
 
 /** Whether the position has reached the target for every key. Revisions stay monotonic across shard moves. */
 export function hasReached(position: Position, target: Position): boolean {
-  const wanted = marksOf(target);
-  return marksOf(position).every((mark) =>
-    wanted.every((one) => mark.from >= one.from || !overlap(mark, one)),
-  );
+  return areMarksPast(marksOf(position), marksOf(target));
+}
+
+export function areMarksPast(marks: WatchPosition, wanted: WatchPosition): boolean {
+  return marks.every((mark) => wanted.every((one) => mark.from >= one.from || !overlap(mark, one)));
 }
 
 /**

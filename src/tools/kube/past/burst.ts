@@ -1,10 +1,11 @@
 // A selector or release matches many objects, so its deletion is taken to be the last burst of closely spaced deletes.
 // A Helm uninstall starts earlier, with its first write to the release record.
+
+import type { Write } from "../../history/writes.ts";
 import { helmRecordOf, helmStatusOf, hookEventsOf, isUninstalled } from "../objects/helm.ts";
 import type { ObjectName } from "../objects/names.ts";
 import { isTerminating, objectIn } from "../objects/stored-object.ts";
 import { hasController, isRemade } from "./candidate.ts";
-import type { Write } from "./history.ts";
 import type { Scope } from "./scope.ts";
 
 /** Maximum gap between deletes attributed to the same command. */

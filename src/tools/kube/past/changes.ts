@@ -1,3 +1,4 @@
+import type { Write } from "../../history/writes.ts";
 import {
   type FieldChange,
   fieldChanges,
@@ -10,7 +11,6 @@ import { type ObjectName, PODS } from "../objects/names.ts";
 import { isTerminating, readStored } from "../objects/stored-object.ts";
 import { type Fields, textAt } from "../objects/tree.ts";
 import { hasController, isRemade, type Owned, ownedOf } from "./candidate.ts";
-import type { Write } from "./history.ts";
 
 /** Controllers delete these routinely, and users rarely do. */
 const SHORT_LIVED = ["pods", "replicasets", "controllerrevisions", "jobs"];

@@ -5,11 +5,12 @@ import type { Revisions } from "../../../client/options.ts";
 import { present } from "../../../core/base/assert.ts";
 import { failure, KvdError } from "../../../core/base/errors.ts";
 import { hinted } from "../../../core/base/program-error.ts";
+import type { OldState, Taker } from "../../history/writes.ts";
 import { fullLabelOf, hasContents, isTransient, type ObjectName, pathOf, VOLUMES } from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
 import { objectIn } from "../objects/stored-object.ts";
 import { BURST_MS, type Burst, BurstSearch, isAlive } from "./burst.ts";
-import { type OldState, type Past, reachText, type Taker, unlessCompacted, visitWrites } from "./history.ts";
+import { type Past, reachText, unlessCompacted, visitWrites } from "./history.ts";
 import { type Cluster, keyOf, nameOf, recordOf } from "./registry.ts";
 import { type Scope, scopeOfTargets } from "./scope.ts";
 

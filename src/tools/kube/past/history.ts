@@ -1,51 +1,8 @@
 import { misuse } from "../../../client/arguments/misuse.ts";
-import type { RecordSource, Revisions } from "../../../client/options.ts";
-import type { KeyChange } from "../../../client/replies.ts";
-import { pointOfChange } from "../../../client/watches/watch-poll.ts";
 import { hasCode, KvdError } from "../../../core/base/errors.ts";
+import type { DirectoryBackup } from "../../history/backup.ts";
+import { type Taker, type Window, writeOf } from "../../history/writes.ts";
 import type { Cluster } from "./registry.ts";
-
-/** One put or delete, from the history or from a backup. */
-export interface Write extends Pick<KeyChange, "key" | "revision" | "time" | "author"> {
-  /** Undefined for a delete. */
-  readonly value: Uint8Array | undefined;
-  readonly previous: Uint8Array | undefined;
-}
-
-/** A filter for writes. The bounds are inclusive. */
-export interface Window {
-  readonly sinceMs: number;
-  /** The time bound applies only to a backup, and the revision bound only to the history. */
-  readonly untilMs?: number;
-  readonly last?: number;
-  wants(key: Uint8Array): boolean;
-}
-
-/** The source of changes older than the retained history. */
-export interface Backup {
-  readonly path: string;
-  /** The point-in-time recovery window. */
-  readonly fromMs: number;
-  readonly untilMs: number;
-  /** The times of its full backups, oldest first. Before `fromMs` it has gaps. */
-  readonly copiesMs: readonly number[];
-  /** The first revision not in the backup. */
-  readonly next: number;
-  /** Oldest first. Rejects with a ProgramError if a file is damaged, or cannot be decrypted. */
-  visit(cluster: Cluster, window: Window, take: Taker): Promise<void>;
-  /** Kubernetes keys at a point in time, by default the latest. */
-  stateAt(cluster: Cluster, atMs: number | undefined): Promise<OldState>;
-}
-
-export type Taker = (writes: readonly Write[]) => Promise<void>;
-
-/** A state to restore: a revision, or the records that a backup has for `atMs`. The caller closes it. */
-export interface OldState {
-  readonly from: Revisions | RecordSource;
-  readonly atMs?: number;
-  readonly isForeign?: boolean;
-  close(): Promise<void>;
-}
 
 /** A cluster's retained history and backup. */
 export interface Past {
@@ -53,7 +10,7 @@ export interface Past {
   readonly first: number;
   readonly firstMs: number;
   /** The backup, or why there is none. */
-  readonly backup: Backup | string;
+  readonly backup: DirectoryBackup | string;
 }
 
 export async function pastOf(cluster: Cluster, backup: Past["backup"], nowMs: number): Promise<Past> {
@@ -113,12 +70,7 @@ export async function visitWrites(cluster: Cluster, past: Past, window: Window, 
   for (let from = first, skip = 0; from <= last;) {
     onProgress((from - first) / (last + 1 - first), "reading the history");
     const page = await client.changes({ prefix: root, from, skip, previous: true, signal });
-    const writes = page.changes.map((change): Write => {
-      const { key, author, previous } = change;
-      const { revision, time } = pointOfChange(change);
-      const value = change.kind === "put" ? change.record.value : undefined;
-      return { key, revision, time, author, value, previous: previous?.value };
-    });
+    const writes = page.changes.map(writeOf);
     await take(
       writes.filter(({ key, revision }) => revision >= first && revision <= last && window.wants(key)),
     );

@@ -2,6 +2,7 @@
 // others beneath it. It finds the cause of a write by the object's owners, or by its namespace if that is being deleted.
 // An entry stays open for a while, to collect these writes. Routine work without a known cause is only counted.
 import { present } from "../../../core/base/assert.ts";
+import type { Window, Write } from "../../history/writes.ts";
 import {
   fullLabelOf,
   hasContents,
@@ -13,7 +14,7 @@ import {
 } from "../objects/names.ts";
 import { visible } from "../objects/object-text.ts";
 import { changeOf, isPersonsTool, type ObjectChange, type Telling } from "./changes.ts";
-import { type Past, visitWrites, type Window, type Write } from "./history.ts";
+import { type Past, visitWrites } from "./history.ts";
 import { restoreMarkedBy } from "./mark.ts";
 import { type Cluster, matches, nameOf, type Selector } from "./registry.ts";
 

@@ -144,9 +144,9 @@ t.test("current values come first, then each change once", async (t) => {
   t.equal(await status, 0);
   t.equal(terminal.stdout, "1\n2\n3\n");
   t.match(await kvcli("watch", "now/a", "--now", "--from", "3"), { status: 2 });
-  t.match(await kvcli("watch", "--prefix", "now/", "--write", "x"), {
+  t.match(await kvcli("watch", "--prefix", "now/", "--write", "x", "--from", "3"), {
     status: 2,
-    stderr: /requires a single key/,
+    stderr: /--from cannot be used with --write/,
   });
 });
 

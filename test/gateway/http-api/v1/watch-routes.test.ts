@@ -137,7 +137,13 @@ function pollGroups(t: Test, wait: string, answer: (keys: string, request: Watch
   };
   const source = { map: { ...EMPTY_MAP, past: [move] }, timers: world, ask: poll as WatchSource["ask"] };
   const keys = { start: bytes("t"), end: bytes("v") };
-  const plan = { ...keys, cursor: { marks: [{ ...keys, from: 10 }] }, previous: false, progress: true };
+  const plan = {
+    ...keys,
+    cursor: { marks: [{ ...keys, from: 10 }] },
+    previous: false,
+    progress: true,
+    waitMs: 5000,
+  };
   client.onBehalfOf = () => client;
   client.watch = ({ onOutage } = {}) =>
     new Watch({ ...plan, onOutage, consistency: LINEARIZABLE, timeoutMs: 5000 }, source, () => undefined);

@@ -1,29 +1,30 @@
 // The cluster's backup covers the time before the retained history. It has full backups and every change in between, but a change
-// lacks the value that it replaced. So a reader starts at a full backup, and remembers the last value of each object.
+// lacks the value that it replaced. So a reader starts at a full backup, and remembers the last value of each key.
 import { tmpdir } from "node:os";
-import type { RecordSource } from "../../../client/options.ts";
-import { watchedInterval } from "../../../client/watches/watches.ts";
-import { toHex } from "../../../core/base/bytes.ts";
-import type { Job } from "../../../core/base/job.ts";
-import { ProgramError } from "../../../core/base/program-error.ts";
-import { keyText } from "../../../core/kv/key-text.ts";
-import { visibleRow } from "../../../node/storage/format/visible-row.ts";
-import { openSnapshotSource } from "../../../node/storage/snapshots/snapshot-source.ts";
-import { withScratch } from "../../../system/files/scratch.ts";
-import { SystemCrypto } from "../../../system/io/system-crypto.ts";
-import { BackupDamage, BackupDirectory } from "../../backup/format/backup-directory.ts";
-import { type BackupRecord, continues } from "../../backup/format/backup-record.ts";
-import { blocksIn, type SavedChange } from "../../backup/format/change-file.ts";
-import { isSetBack } from "../../backup/format/cycle-times.ts";
-import { type Reading, withContent } from "../../backup/format/file-content.ts";
-import type { Series } from "../../backup/format/series.ts";
-import type { Chain } from "../../backup/restore/contents.ts";
-import { chooseSeries } from "../../backup/restore/history-choice.ts";
-import { ReplayedState } from "../../backup/restore/replayed-state.ts";
-import { planRestore, restorePointMsOf } from "../../backup/restore/restore-plan.ts";
-import { ScratchFile } from "../../migration/snapshot/scratch-file.ts";
-import type { Backup, OldState, Taker, Window, Write } from "./history.ts";
-import type { Cluster } from "./registry.ts";
+import type { RecordSource } from "../../client/options.ts";
+import { nextRevisionOf, type WatchPosition } from "../../client/watches/watch-position.ts";
+import { watchedInterval } from "../../client/watches/watches.ts";
+import { toHex } from "../../core/base/bytes.ts";
+import type { Job } from "../../core/base/job.ts";
+import { ProgramError } from "../../core/base/program-error.ts";
+import { keyText } from "../../core/kv/key-text.ts";
+import { visibleRow } from "../../node/storage/format/visible-row.ts";
+import { openSnapshotSource } from "../../node/storage/snapshots/snapshot-source.ts";
+import { withScratch } from "../../system/files/scratch.ts";
+import { SystemCrypto } from "../../system/io/system-crypto.ts";
+import { BackupDamage, BackupDirectory } from "../backup/format/backup-directory.ts";
+import { type BackupRecord, continues } from "../backup/format/backup-record.ts";
+import { blocksIn, type SavedChange } from "../backup/format/change-file.ts";
+import { isSetBack } from "../backup/format/cycle-times.ts";
+import { type Reading, withContent } from "../backup/format/file-content.ts";
+import { marksOf } from "../backup/format/positions.ts";
+import type { Series } from "../backup/format/series.ts";
+import type { Chain } from "../backup/restore/contents.ts";
+import { chooseSeries } from "../backup/restore/history-choice.ts";
+import { ReplayedState } from "../backup/restore/replayed-state.ts";
+import { planRestore, restorePointMsOf } from "../backup/restore/restore-plan.ts";
+import { ScratchFile } from "../migration/snapshot/scratch-file.ts";
+import type { Keys, OldState, Taker, Window, Write } from "./writes.ts";
 
 /** Returns the private keys for decrypting a backup. */
 export type AskIdentities = (path: string) => Promise<readonly string[]>;
@@ -33,15 +34,16 @@ type Stretch = readonly Chain[];
 
 /** Finds this cluster's newest backup in these directories, or returns the first directory's failure reason. */
 export async function findBackup(
-  cluster: Cluster,
+  cluster: Keys,
   paths: readonly string[],
   ask: AskIdentities,
-): Promise<Backup | string> {
+): Promise<DirectoryBackup | string> {
   const revision = await cluster.client.revisions({ prefix: cluster.root, signal: cluster.signal });
-  const open = (path: string): Backup | string => {
+  const { start } = watchedInterval({ prefix: cluster.root });
+  const open = (path: string): DirectoryBackup | string => {
     try {
       const backup = new DirectoryBackup(path, ask);
-      const isAhead = typeof revision === "number" && backup.next > revision + 1;
+      const isAhead = typeof revision === "number" && nextRevisionOf(backup.marks, start) > revision + 1;
       const isOwn = backup.clusterId === toHex(cluster.client.clusterId) && !isAhead;
       return isOwn ? backup : `the backup in ${path} belongs to another cluster`;
     } catch (error) {
@@ -61,12 +63,18 @@ export async function findBackup(
 }
 
 /** A directory written by `kvadm backup run`. */
-export class DirectoryBackup implements Backup {
+export class DirectoryBackup {
   readonly path: string;
+  /** The point-in-time recovery window. */
   readonly fromMs: number;
-  readonly copiesMs: readonly number[];
   readonly untilMs: number;
+  /** The times of its full backups, oldest first. Before `fromMs` it has gaps. */
+  readonly copiesMs: readonly number[];
+  /** The periods of which it has every change. */
+  readonly spans: readonly { readonly fromMs: number; readonly untilMs: number }[];
+  /** The first revision not in the backup: for the root group, and for every key. */
   readonly next: number;
+  readonly marks: WatchPosition;
   readonly clusterId: string;
   readonly #directory: BackupDirectory;
   readonly #stretches: readonly Stretch[];
@@ -85,10 +93,25 @@ export class DirectoryBackup implements Backup {
     this.copiesMs = this.#stretches.flat().map(({ full }) => full.until_ms);
     this.untilMs = last.until_ms;
     this.next = typeof last.to === "number" ? last.to : last.revision + 1;
+    this.marks = marksOf(last.to);
+    this.spans = this.#stretches.map((stretch) => ({
+      // Nothing precedes the full backup of a new cluster.
+      fromMs: stretch[0]?.full.revision === 0 ? 0 : (stretch[0]?.full.until_ms ?? 0),
+      untilMs: stretch.at(-1)?.last.until_ms ?? 0,
+    }));
     this.clusterId = last.cluster_id;
   }
 
-  async stateAt(cluster: Cluster, atMs: number | undefined): Promise<OldState> {
+  /** Asks for the private keys now, if the changes since this time are encrypted. */
+  async unlock(job: Job, sinceMs: number): Promise<void> {
+    const records = this.#stretches
+      .flat()
+      .flatMap(({ full, last }) => (last.until_ms < sinceMs ? [] : [full, last]));
+    await this.#reading(job, records);
+  }
+
+  /** The keys without a lease at a point in time, by default the latest. */
+  async stateAt(cluster: Keys, atMs: number | undefined): Promise<OldState> {
     const clusterId = toHex(cluster.client.clusterId);
     const plan = await planRestore(this.#directory, { atMs, clusterId }, cluster);
     const reading = await this.#reading(cluster, [plan.full, ...plan.changes]);
@@ -97,14 +120,15 @@ export class DirectoryBackup implements Backup {
       ReplayedState.of(plan, { ...reading, interval, scratch }),
     );
     async function* from(): ReturnType<RecordSource> {
-      // Only events and heartbeats have leases.
+      // In Kubernetes, only events and heartbeats have leases.
       for (const item of state.keys()) if (item.record.leaseId === 0) yield item;
     }
     const isForeign = plan.full.cluster_id !== clusterId;
     return { from, atMs: restorePointMsOf(plan), isForeign, close: () => state.close() };
   }
 
-  async visit(cluster: Cluster, window: Window, take: Taker): Promise<void> {
+  /** Oldest first. Rejects with a ProgramError if a file is damaged, or cannot be decrypted. */
+  async visit(cluster: Keys, window: Window, take: Taker): Promise<void> {
     const { sinceMs, untilMs = Number.POSITIVE_INFINITY } = window;
     for (const stretch of this.#stretches) {
       const generations = stretch.slice(

@@ -1,0 +1,47 @@
+import { IMPORT_FORMATS } from "../../../tools/import/format.ts";
+import type { Command } from "../../shared/program/command.ts";
+import { timeLimited } from "../../shared/session/time-limit.ts";
+import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
+import { FORMAT_OPTIONS, LITERAL_OPTION } from "../data/import-source.ts";
+
+/** `kvcli apply --prefix P SOURCE`: shows a plan and applies it once confirmed. */
+export const applyCommand: Command = {
+  usage: "apply [source]",
+  describe: "make a prefix equal to a directory, a file or another prefix",
+  details:
+    "The changes are one transaction, and keys with a lease or a TTL are left alone. " +
+    "The exit code is 1 if the prefix has changed since the plan, or if a dry run finds changes to make.",
+  positionals: {
+    source: {
+      type: "string",
+      describe: "a directory, a YAML or JSON file, or a file that import reads; - is stdin",
+    },
+  },
+  options: {
+    ...KEY_OPTIONS,
+    prefix: { type: "string", describe: "the prefix to change, such as app/" },
+    "from-prefix": { type: "string", describe: "take the keys of this prefix as the source" },
+    strip: { type: "string", describe: "remove this prefix from the names in the source, as for an export" },
+    ...FORMAT_OPTIONS,
+    format: { ...FORMAT_OPTIONS["format"], choices: [...IMPORT_FORMATS, "yaml"] },
+    ...LITERAL_OPTION,
+    prune: { type: "boolean", describe: "delete the keys that the source lacks" },
+    "allow-empty": { type: "boolean", describe: "accept a source without keys" },
+    "dry-run": { type: "boolean", describe: "show the plan without applying it" },
+    "if-rev": {
+      type: "string",
+      describe: "apply only if nothing has changed since the dry run that printed this",
+    },
+    "in-parts": { type: "boolean", describe: "use several transactions if the plan does not fit in one" },
+    "keys-only": { type: "boolean", describe: "omit values from the plan" },
+    full: { type: "boolean", describe: "also show long and binary values in full" },
+    yes: { type: "boolean", alias: "y", describe: "apply without confirmation" },
+  },
+  examples: [
+    ["$0 apply --prefix app/ config.yaml", "show the differences, and ask"],
+    ["$0 apply --prefix app/ config/ --prune --yes", "one key for each file; delete the other keys"],
+    ["$0 apply --prefix app/ config.yaml --prune --dry-run", "exit with code 1 if the prefix has drifted"],
+    ["$0 apply --prefix prod/ --from-prefix staging/", "promote a configuration"],
+  ],
+  run: timeLimited(async (run) => (await import("../config/apply.ts")).apply(run)),
+};

@@ -1,0 +1,102 @@
+import { equalBytes } from "../../../core/base/bytes.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { hasPrefix } from "../../../core/kv/shards/shard.ts";
+import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
+import { columnsOf } from "../../../system/text/table.ts";
+import { knownDirectories } from "../../../tools/backup/known-directories.ts";
+import { type DirectoryBackup, findBackup } from "../../../tools/history/backup.ts";
+import { type Gap, visitChanges } from "../../../tools/history/changes.ts";
+import type { Keys, Write } from "../../../tools/history/writes.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
+import { runJob } from "../../shared/program/job.ts";
+import { printForPeople, printResult, warn } from "../../shared/program/output.ts";
+import type { Result } from "../../shared/program/result.ts";
+import { keyBoundOf } from "../../shared/syntax/key-options.ts";
+import { timeOption } from "../../shared/syntax/time-option.ts";
+import { lineWithValues, stampFields, stampWords } from "../data/change-lines.ts";
+import { keyOf } from "../data/data-options.ts";
+import { withPrefixClient } from "../data/prefix-client.ts";
+import { identityAsker } from "./backup-identities.ts";
+
+const SINCE_MS = 7 * 24 * 3_600_000;
+
+/** `kvcli history` with `--prefix` or `--since`. Exits with code 1 if there are no changes. */
+export function periodHistory(run: Run): Promise<ExitCode> {
+  const { args, terminal } = run;
+  const isOneKey = args.has("key");
+  const root = isOneKey ? keyOf(args, args.text("key")) : keyBoundOf(args, args.text("prefix"));
+  const since = timeOption(args, "since") ?? new Date(Date.now() - SINCE_MS);
+  const untilMs = timeOption(args)?.getTime() ?? Number.POSITIVE_INFINITY;
+  if (since.getTime() > untilMs) throw usageError("--since is later than --at: the period is empty");
+  const wants = (key: Uint8Array): boolean => (isOneKey ? equalBytes(key, root) : hasPrefix(key, root));
+  const period = { sinceMs: Math.max(2, since.getTime()), untilMs, wants };
+  return withPrefixClient(run, async (client) => {
+    let [count, reason] = [0, "the history is compacted"];
+    const gaps = await runJob(run, "nothing was changed", (job, clearProgress) => {
+      const keys = { ...job, client, root };
+      const openBackup = async (): Promise<DirectoryBackup | undefined> => {
+        const found = await backupOf(run, keys, period.sinceMs);
+        reason += `, and ${typeof found === "string" ? found : `the backup in ${found.path} lacks them`}`;
+        return typeof found === "string" ? undefined : found;
+      };
+      return visitChanges(keys, period, openBackup, async (writes) => {
+        if (writes.length > 0 && terminal.isOutputTty) clearProgress();
+        for (const write of writes) printResult(run, writeResult(run, write));
+        count += writes.length;
+        await terminal.flushed();
+      });
+    });
+    for (const gap of gaps) tellGap(run, gap, reason);
+    if (count > 0) return EXIT_CODES.done;
+    printForPeople(run, { note: `kvcli: no changes found since ${since.toISOString()}\n` });
+    return EXIT_CODES.negative;
+  });
+}
+
+/** The backup, or why there is none. One that the user has named must be usable. */
+async function backupOf(run: Run, keys: Keys, sinceMs: number): Promise<DirectoryBackup | string> {
+  const { args, terminal } = run;
+  const path = args.optionalPath("from");
+  const found = await findBackup(
+    keys,
+    path ? [path] : knownDirectories(terminal.environment),
+    identityAsker(run),
+  );
+  if (typeof found === "string") {
+    if (path !== undefined) throw usageError(`--from: ${found}`);
+    return found;
+  }
+  try {
+    await found.unlock(keys, sinceMs);
+    return found;
+  } catch (error) {
+    if (!(error instanceof ProgramError) || args.has("from") || args.has("identity")) throw error;
+    return error.message;
+  }
+}
+
+function writeResult(run: Run, write: Write): Result {
+  const { key, revision, value, previous } = write;
+  const change = value === undefined ? "delete" : "put";
+  const words = [`${change} ${showKey(key)}`, `rev=${revision}`, ...stampWords(write)];
+  return {
+    kind: "change",
+    json: () => ({
+      change,
+      ...jsonBytes("key", key),
+      revision,
+      ...stampFields(write),
+      ...(value && jsonBytes("value", value)),
+      ...(previous && { previous: jsonBytes("value", previous) }),
+    }),
+    text: () => `${lineWithValues(words, { value, previous }, columnsOf(run.terminal))}\n`,
+    value: value ? [value, "\n"] : "",
+  };
+}
+
+function tellGap(run: Run, { fromMs, untilMs }: Gap, reason: string): void {
+  const [from, until] = [fromMs, untilMs].map((ms) => new Date(ms).toISOString());
+  printResult(run, { kind: "history-gap", json: { from, until }, text: "", value: "" });
+  warn(run, `any changes from ${from} to ${until} are missing: ${reason}`);
+}

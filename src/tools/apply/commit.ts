@@ -1,0 +1,150 @@
+// A plan is applied only to the state that it was made for. In its transaction, a compare of the whole prefix fails if a key was
+// created or changed. A deleted key leaves nothing to compare in a range, so each key also gets its own compare, as far as
+// they fit. For the others, the prefix is read again just before the transaction, and a delete in between is reported.
+import { type TxnCompare, type TxnRequest, txnOperation } from "../../client/arguments/txn.ts";
+import type { Client } from "../../client/client.ts";
+import type { Revisions } from "../../client/options.ts";
+import type { RestoreStep } from "../../client/replies.ts";
+import { watchedInterval } from "../../client/watches/watches.ts";
+import {
+  ITEM_BYTES,
+  RANGE_READ_BYTES_MAX,
+  SLOT_KEYS_MAX,
+  TXN_BYTES_MAX,
+  TXN_OPERATIONS_MAX,
+} from "../../core/base/limits.ts";
+import { keyText, textBytes } from "../../core/kv/key-text.ts";
+import { txnBytes } from "../../core/kv/operations/txn/invalid-txn-reason.ts";
+import { locate } from "../../core/kv/shards/location.ts";
+import { showKey } from "../../system/text/key-text.ts";
+import { conflict, type Plan, planOf } from "./plan.ts";
+
+/** A new lock key fails the compare of the prefix, but is no reason to give up. */
+const ATTEMPTS_MAX = 20;
+/** The node adds the principal's name to a transaction. */
+const OWNER_BYTES = 1024;
+
+const CHANGED = "the prefix has changed since the plan; run the command again to see a new one";
+
+export interface Applied {
+  /** To undo it, restore from `before`, and only the revisions `written`. */
+  readonly before: Revisions;
+  readonly written: string | undefined;
+  /** The keys that another client changed meanwhile, and that therefore differ from the source. */
+  readonly overtaken: readonly Uint8Array[];
+}
+
+/** Why the plan cannot be one transaction; undefined if it can. */
+export async function misfitOf(client: Client, plan: Plan): Promise<string | undefined> {
+  const { changes, ranges, stored, storedBytes, source } = plan;
+  const { map } = await client.shards.view();
+  if (locate(map.prefixes, watchedInterval({ prefix: source.prefix })).kind === "spread")
+    return "the prefix spans several tags of a sharded prefix";
+  if (stored.size > SLOT_KEYS_MAX || storedBytes > RANGE_READ_BYTES_MAX)
+    return `a transaction can compare ${SLOT_KEYS_MAX} keys with ${RANGE_READ_BYTES_MAX} bytes, and the prefix has more`;
+  if (changes.length + ranges.length > TXN_OPERATIONS_MAX)
+    return `it has ${changes.length} changes, and the limit is ${Math.max(0, TXN_OPERATIONS_MAX - ranges.length)}`;
+  return bytesLeftBy(bareTransactionOf(plan)) < 0
+    ? `its keys and values exceed ${TXN_BYTES_MAX} bytes`
+    : undefined;
+}
+
+/** Rejects with `condition_failed`, and changes nothing, if the prefix has changed. */
+export async function applyWhole(client: Client, reviewed: Plan): Promise<Applied> {
+  for (let attempt = 0, plan = reviewed; attempt < ATTEMPTS_MAX; attempt++) {
+    const needsReading = attempt > 0 || transactionOf(plan).unguarded.length > 0;
+    if (needsReading) plan = await confirmed(client, reviewed);
+    const { request, unguarded } = transactionOf(plan);
+    const { succeeded, revision } = await client.txn(request);
+    if (succeeded)
+      return {
+        before: revision - 1,
+        written: `${revision}`,
+        overtaken: await deletedAmong(unguarded, client, plan, revision),
+      };
+  }
+  throw conflict("other clients keep creating keys with a lease or a TTL in the prefix; move them out of it");
+}
+
+/** Writes in batches, as a restore does. A key that changes meanwhile is skipped. */
+export async function applyInParts(
+  client: Client,
+  plan: Plan,
+  onWritten: (key: Uint8Array) => void,
+): Promise<Applied> {
+  const job = await client.restore({ prefix: plan.source.prefix, from: async function* () {} });
+  // The restore has pinned its state before this check, so its undo leads back to the plan's.
+  await confirmed(client, plan);
+  const steps = plan.changes.map(
+    (change): RestoreStep => ({
+      action: change.after === undefined ? "delete" : "put",
+      difference: { ...change, before: change.after, after: change.before },
+    }),
+  );
+  const overtaken: Uint8Array[] = [];
+  for await (const { action, difference } of job.apply(steps)) {
+    if (action === "leave") overtaken.push(difference.key);
+    onWritten(difference.key);
+  }
+  return { before: job.seen, written: job.written, overtaken };
+}
+
+/** Rejects with `condition_failed` if a key without a lease or a TTL differs from what it was at `from`. */
+export async function refuseChangesSince(client: Client, prefix: Uint8Array, from: Revisions): Promise<void> {
+  for await (const { key, before, timeLeftMs } of await client.diff({ prefix, from, keysOnly: true })) {
+    const now = await client.get(key);
+    const isPermanent = now.record?.leaseId === 0 && now.timeLeftMs === undefined;
+    if (isPermanent || (before?.leaseId === 0 && timeLeftMs === undefined))
+      throw conflict(`${showKey(key)} has changed since the reviewed revision; review a new plan`);
+  }
+}
+
+/** The same plan, made anew. */
+async function confirmed(client: Client, reviewed: Plan): Promise<Plan> {
+  const plan = await planOf(client, reviewed);
+  if (plan.digest !== reviewed.digest) throw conflict(CHANGED);
+  return plan;
+}
+
+function bareTransactionOf({ ranges, stored, changes, seen }: Plan): Required<Omit<TxnRequest, "else">> {
+  // A later write has a higher revision than every key of the plan's state.
+  const revision = 1 + [...stored.values()].reduce((left, right) => Math.max(left, right), Number(seen));
+  return {
+    if: ranges.map((range) => ({ range, revision, is: "<" })),
+    do: changes.map(({ key, after }) =>
+      after === undefined ? { delete: key } : { put: key, value: after.value },
+    ),
+  };
+}
+
+/** Adds a compare for as many keys as fit: first for the changed ones, since they would be overwritten. */
+function transactionOf(plan: Plan): { readonly request: TxnRequest; readonly unguarded: readonly string[] } {
+  const bare = bareTransactionOf(plan);
+  const names = [...new Set([...plan.changes.map(({ key }) => keyText(key)), ...plan.stored.keys()])];
+  const compares: TxnCompare[] = [];
+  let bytesLeft = bytesLeftBy(bare);
+  for (const name of names.slice(0, Math.max(0, TXN_OPERATIONS_MAX - bare.if.length - bare.do.length))) {
+    bytesLeft -= 2 * ITEM_BYTES + name.length;
+    if (bytesLeft >= 0) compares.push({ key: textBytes(name), revision: plan.stored.get(name) ?? 0 });
+  }
+  const unguarded = names.slice(compares.length).filter((name) => plan.stored.has(name));
+  return { request: { ...bare, if: [...bare.if, ...compares] }, unguarded };
+}
+
+function bytesLeftBy(request: TxnRequest): number {
+  return TXN_BYTES_MAX - OWNER_BYTES - txnBytes(txnOperation(request));
+}
+
+/** Those of the keys that the source has, and the transaction at `revision` left absent. */
+async function deletedAmong(
+  names: readonly string[],
+  client: Client,
+  plan: Plan,
+  revision: number,
+): Promise<Uint8Array[]> {
+  const absent = new Set(names.filter((name) => plan.source.values.has(name)));
+  if (absent.size === 0 || revision === Number(plan.seen) + 1) return [];
+  for await (const { key } of client.scan({ prefix: plan.source.prefix, revision, keysOnly: true }))
+    absent.delete(keyText(key));
+  return Array.from(absent, textBytes);
+}

@@ -1,0 +1,56 @@
+import { readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { join, relative, sep } from "node:path";
+import { VALUE_BYTES_MAX } from "../../core/base/limits.ts";
+import { localError, ProgramError, usageError } from "../../core/base/program-error.ts";
+import { printable, refuseReplaced } from "../../system/text/key-text.ts";
+
+/** Kubernetes mounts a ConfigMap as links into `..data`, so two dots do not hide a target. */
+const HIDDEN_TARGET = /^\.(?!\.\w)/;
+
+/**
+ * Calls `add` with the relative path and the bytes of each file, except hidden ones. A link is followed only to what the
+ * directory shows: one in a repository must not publish a private file, or the credentials in `.git/config`.
+ */
+export function readDirectory(directory: string, add: (name: string, value: Uint8Array) => void): void {
+  const root = realpathSync(directory);
+  /** A second link to a directory could repeat it endlessly. */
+  const linked = new Set<string>();
+  const visit = (path: string, name: string): void => {
+    const refusal = (reason: string): Error => usageError(`'${printable(join(directory, name))}' ${reason}`);
+    refuseReplaced(printable(name), "rename the file");
+    const target = realpathSync(path);
+    if (
+      relative(root, target)
+        .split(sep)
+        .some((part) => HIDDEN_TARGET.test(part))
+    )
+      throw refusal("is a link that leaves the directory, or leads to a hidden file: replace it with a copy");
+    const found = statSync(target);
+    if (found.isDirectory()) {
+      if (target !== path && linked.size === linked.add(path).size)
+        throw refusal("is a link to a directory, and is itself reached through one: replace it with a copy");
+      for (const child of readdirSync(target).sort())
+        if (!child.startsWith("."))
+          visitOrExplain(join(target, child), name === "" ? child : `${name}/${child}`);
+    } else if (!found.isFile()) throw refusal("is not a regular file: remove it");
+    else if (found.size > VALUE_BYTES_MAX)
+      throw refusal(`has ${found.size} bytes, and the limit for a value is ${VALUE_BYTES_MAX}`);
+    else add(name, readFileSync(target));
+  };
+  const visitOrExplain = (path: string, name: string): void => {
+    try {
+      visit(path, name);
+    } catch (error) {
+      const { syscall, code } = error as NodeJS.ErrnoException;
+      if (error instanceof ProgramError || syscall === undefined) throw error;
+      const advice =
+        code === "ENOENT" || code === "ELOOP" ? "remove the broken link" : "make it readable, or remove it";
+      throw localError(
+        "file",
+        `cannot read '${printable(join(directory, name))}': ${code}; ${advice}`,
+        error,
+      );
+    }
+  };
+  visitOrExplain(root, "");
+}

@@ -1,0 +1,145 @@
+// Lists the changes of a period: from the cluster's history if it has them all, and otherwise from a backup, and from the history
+// where the backup ends. A watch reads the history, because it also follows the shards of a prefix through their groups.
+import type { WatchOptions } from "../../client/options.ts";
+import { Watch } from "../../client/watches/watch.ts";
+import { formatCursor } from "../../client/watches/watch-cursor.ts";
+import { nextRevisionOf, type WatchPosition } from "../../client/watches/watch-position.ts";
+import { watchedInterval } from "../../client/watches/watches.ts";
+import { compareBytes } from "../../core/base/bytes.ts";
+import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
+import type { KeyInterval } from "../../core/kv/key-record.ts";
+import { locate } from "../../core/kv/shards/location.ts";
+import { SystemClock } from "../../system/io/system-clock.ts";
+import { areMarksPast } from "../backup/run/change-feed.ts";
+import type { DirectoryBackup } from "./backup.ts";
+import { type Keys, type Taker, type Window, writeOf } from "./writes.ts";
+
+/** Only a response without changes shows that a watch has reached the present. */
+const WAIT_MS = 20;
+const PAGE_WRITES = 256;
+/** The start of the history can advance between finding it and reading from it. */
+const ATTEMPTS_MAX = 5;
+const OUTRUN =
+  "the history keeps being compacted, or this machine's clock is behind; check it, and try again";
+
+/** A time whose changes are missing. The bounds are inclusive. */
+export interface Gap {
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+type Start = Pick<WatchOptions, "from" | "at" | "cursor">;
+type Period = Window & { readonly untilMs: number };
+
+/** Passes on the changes of each key in order, oldest first. `openBackup` is called only if the history begins too late. */
+export async function visitChanges(
+  keys: Keys,
+  period: Period,
+  openBackup: () => Promise<DirectoryBackup | undefined>,
+  take: Taker,
+): Promise<readonly Gap[]> {
+  const read = (start: Start, saved: WatchPosition = []) => readHistory(keys, { start, saved, period }, take);
+  if ((await read({ at: new Date(period.sinceMs - 1) })) || (await read({ from: 1 }))) return [];
+  const backup = await openBackup();
+  await backup?.visit(keys, period, take);
+  const covered = [...(backup?.spans ?? [])];
+  const saved = backup?.marks ?? [];
+  let fromMs = backup?.untilMs ?? 0;
+  let isRead =
+    backup !== undefined && (await read(startAt(saved, watchedInterval({ prefix: keys.root })), saved));
+  for (let attempt = 0; !isRead; attempt++) {
+    if (attempt === ATTEMPTS_MAX) throw new KvdError(failure("compacted", "not_applied", OUTRUN));
+    fromMs = await historyStartMs(keys, period.sinceMs);
+    isRead = await read({ at: new Date(fromMs) }, saved);
+  }
+  return gapsBetween([...covered, { fromMs, untilMs: Number.POSITIVE_INFINITY }], period);
+}
+
+/** False if the history no longer has the start. Changes before `saved` are left out. */
+async function readHistory(
+  { client, root: prefix, signal, onProgress }: Keys,
+  { start, saved, period }: { readonly start: Start; readonly saved: WatchPosition; readonly period: Period },
+  take: Taker,
+): Promise<boolean> {
+  const present = client.watch({ prefix, signal });
+  await present.started.finally(() => present.close());
+  const { marks: end } = Watch.cursorOf(present);
+  const onOutage = (error: Error): never => {
+    throw error;
+  };
+  const watch = client.watch({
+    prefix,
+    ...start,
+    previous: true,
+    progress: true,
+    waitMs: WAIT_MS,
+    onOutage,
+    signal,
+  });
+  const writes = [];
+  let hasTaken = false;
+  try {
+    for await (const event of watch) {
+      const isBeyond = event.kind === "progress" || event.revision >= nextRevisionOf(end, event.key);
+      if (isBeyond && areMarksPast(Watch.cursorOf(watch).marks, end)) break;
+      if (event.kind === "progress" || isBeyond) continue;
+      const write = writeOf(event);
+      const timeMs = write.time?.getTime() ?? period.sinceMs;
+      const isSaved = saved.length > 0 && event.revision < nextRevisionOf(saved, event.key);
+      if (!isSaved && timeMs >= period.sinceMs && timeMs <= period.untilMs && period.wants(write.key))
+        writes.push(write);
+      if (writes.length < PAGE_WRITES) continue;
+      hasTaken = true;
+      await take(writes.splice(0));
+      onProgress(undefined, `reading the history of ${new Date(timeMs).toISOString()}`);
+    }
+  } catch (error) {
+    if (hasTaken || !hasCode(error, "compacted")) throw error;
+    return false;
+  }
+  signal.throwIfAborted();
+  await take(writes);
+  return true;
+}
+
+/** Narrows a position of all keys to an interval. */
+function startAt(position: WatchPosition, { start, end }: KeyInterval): Start {
+  const marks = position
+    .map((mark) => ({
+      ...mark,
+      start: compareBytes(mark.start, start) > 0 ? mark.start : start,
+      end: end === undefined || (mark.end !== undefined && compareBytes(mark.end, end) < 0) ? mark.end : end,
+    }))
+    .filter((mark) => mark.end === undefined || compareBytes(mark.start, mark.end) < 0);
+  const scopes = marks.flatMap(({ scope }) => scope ?? []);
+  const isSpread = locate(scopes, { start, end }).kind === "spread";
+  return isSpread ? { cursor: formatCursor({ marks }) } : { from: nextRevisionOf(marks, start) };
+}
+
+/** The earliest time that every group of these keys can read. Each has its own, which only an error message names. */
+async function historyStartMs({ client, root: prefix, signal }: Keys, tooEarlyMs: number): Promise<number> {
+  const isReadable = (timeMs: number): Promise<boolean> =>
+    client.revisions({ prefix, at: new Date(timeMs), signal }).then(
+      () => true,
+      (error: unknown) => (hasCode(error, "compacted") ? false : Promise.reject(error)),
+    );
+  let [low, high] = [tooEarlyMs - 1, new SystemClock().wallMs()];
+  while (high - low > 1) {
+    const middle = Math.floor((low + high) / 2);
+    if (await isReadable(middle)) high = middle;
+    else low = middle;
+  }
+  return high;
+}
+
+/** A span has the changes after its `fromMs`, up to and including its `untilMs`. */
+function gapsBetween(spans: readonly Gap[], { sinceMs, untilMs }: Period): readonly Gap[] {
+  const gaps: Gap[] = [];
+  let nextMs = sinceMs;
+  for (const span of spans.toSorted((left, right) => left.fromMs - right.fromMs)) {
+    if (span.fromMs >= nextMs && nextMs <= untilMs)
+      gaps.push({ fromMs: nextMs, untilMs: Math.min(span.fromMs, untilMs) });
+    nextMs = Math.max(nextMs, span.untilMs + 1);
+  }
+  return gaps;
+}

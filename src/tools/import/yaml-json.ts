@@ -1,0 +1,139 @@
+// Converts YAML to JSON without interpreting any scalar. A YAML loader would turn `1.10` into 1.1, and `007` into 7.
+import {
+  type Alias,
+  type Document,
+  isAlias,
+  isMap,
+  isScalar,
+  LineCounter,
+  type Node,
+  parseAllDocuments,
+  type Scalar,
+  visit,
+  type YAMLMap,
+} from "yaml";
+import { assert } from "../../core/base/assert.ts";
+import { usageError } from "../../core/base/program-error.ts";
+import { DEPTH_MAX } from "../../core/kv/arguments/json-grammar.ts";
+import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
+
+/** The parser needs about 150 times the size of its input. */
+const CHARACTERS_MAX = 4 * 1024 * 1024;
+/** A few lines of aliases can stand for billions of values. Each value counts with its length, and with `NODE_WEIGHT`. */
+const EXPANDED_WEIGHT_MAX = 16 * CHARACTERS_MAX;
+const NODE_WEIGHT = 32;
+const JSON_LITERAL = /^(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)$/;
+/** Any other tag, such as `!vault` or `!!binary`, means that the text is not the value. */
+const PLAIN_TAG = /^tag:yaml\.org,2002:(?:str|int|float|bool|null|map|seq)$/;
+
+/** Null stands for an omitted key or value. */
+type Part = Node | null;
+
+/** Throws a usage error that names the line. */
+export function jsonOfYaml(text: string): Json {
+  if (text.length > CHARACTERS_MAX)
+    throw usageError(
+      `the input exceeds ${CHARACTERS_MAX} characters, the limit for YAML: convert it to JSON`,
+    );
+  const lines = new LineCounter();
+  const refusal = (offset: number, reason: string): Error =>
+    usageError(`line ${lines.linePos(offset).line}: ${reason}`);
+  // The parser's own duplicate key check takes quadratic time.
+  const options = { schema: "failsafe", lineCounter: lines, prettyErrors: false, uniqueKeys: false };
+  const documents = parseAllDocuments(text, options);
+  const [error] = documents.flatMap(({ errors }) => errors);
+  if (error !== undefined)
+    throw refusal(
+      error.pos[0],
+      `${error.message}; check the indentation and quotes of this line and its neighbors`,
+    );
+  const [first, second] = documents.filter(({ contents }) => !isOmitted(contents));
+  if (second !== undefined)
+    throw refusal(second.range[0], "a second document begins here: merge it, or remove it");
+  const converter = first && new Converter(first, (node, reason) => refusal(node?.range?.[0] ?? 0, reason));
+  const json = parseJson(Buffer.from(converter?.jsonOf(first?.contents ?? null, 0) ?? "{}"));
+  assert(typeof json !== "string", "the converter writes valid JSON");
+  return json;
+}
+
+function isOmitted(node: Part): boolean {
+  return node === null || (isScalar(node) && node.type === "PLAIN" && node.source === "");
+}
+
+class Converter {
+  /** The parser's own lookup reads the whole document for each alias. */
+  readonly #targets = new Map<Alias, Exclude<Node, Alias>>();
+  readonly #refusal: (node: Part, reason: string) => Error;
+  #weight = 0;
+
+  constructor(document: Document, refusal: (node: Part, reason: string) => Error) {
+    this.#refusal = refusal;
+    const anchors = new Map<string, Exclude<Node, Alias>>();
+    visit(document, {
+      Node: (_, node) => {
+        if (isAlias(node)) {
+          const target = anchors.get(node.source);
+          if (target === undefined)
+            throw refusal(node, "this alias has no anchor: if it is text, put it in quotes");
+          this.#targets.set(node, target);
+        } else if (node.tag !== undefined && !PLAIN_TAG.test(node.tag))
+          throw refusal(node, "tags are not supported: if the ! is text, put the value in quotes");
+        else if (node.anchor !== undefined && isOmitted(node))
+          throw refusal(node, "this anchor has no value: if the & is text, put the value in quotes");
+        else if (node.anchor !== undefined) anchors.set(node.anchor, node);
+      },
+    });
+  }
+
+  jsonOf(part: Part, depth: number): string {
+    const node = this.#resolved(part, depth);
+    if (node === null) return '""';
+    if (isScalar(node)) {
+      const isLiteral =
+        node.type === "PLAIN" && !node.tag?.endsWith("str") && JSON_LITERAL.test(textOf(node));
+      return isLiteral ? textOf(node) : JSON.stringify(textOf(node));
+    }
+    if (!isMap(node)) return `[${node.items.map((item) => this.jsonOf(item as Part, depth + 1))}]`;
+    const members = [...this.#membersOf(node, depth)];
+    return `{${members.map(([name, value]) => `${JSON.stringify(name)}:${this.jsonOf(value, depth + 1)}`)}}`;
+  }
+
+  /** A map's own members override those that it merges with `<<`, and an earlier merge overrides a later one. */
+  #membersOf({ items }: YAMLMap, depth: number): ReadonlyMap<string, Part> {
+    const members = new Map<string, Part>();
+    const merged: Part[] = [];
+    for (const { key: part, value } of items as { key: Part; value: Part }[]) {
+      const key = this.#resolved(part, depth);
+      if (!isScalar(key))
+        throw this.#refusal(part, "a name must be text: if {{ }} is part of a value, put it in quotes");
+      if (key.type === "PLAIN" && textOf(key) === "<<") merged.push(value);
+      else if (members.has(textOf(key)))
+        throw this.#refusal(part, `${textOf(key)} is given twice: remove one`);
+      else members.set(textOf(key), value);
+    }
+    for (const part of merged) {
+      const node = this.#resolved(part, depth + 1);
+      for (const one of node === null || isScalar(node) || isMap(node) ? [node] : node.items) {
+        const map = this.#resolved(one as Part, depth + 1);
+        if (!isMap(map)) throw this.#refusal(part, "<< can merge only maps");
+        for (const [name, value] of this.#membersOf(map, depth + 1))
+          if (!members.has(name)) members.set(name, value);
+      }
+    }
+    return members;
+  }
+
+  #resolved(part: Part, depth: number): Exclude<Part, Alias> {
+    const node = isAlias(part) ? (this.#targets.get(part) ?? null) : part;
+    this.#weight += NODE_WEIGHT + (isScalar(node) ? textOf(node).length : 0);
+    if (this.#weight > EXPANDED_WEIGHT_MAX)
+      throw this.#refusal(part, "the aliases expand to too much data: use fewer, or write the values out");
+    if (depth >= DEPTH_MAX)
+      throw this.#refusal(part, `the nesting exceeds ${DEPTH_MAX} levels, or an alias refers to itself`);
+    return node;
+  }
+}
+
+function textOf({ source = "" }: Scalar): string {
+  return source;
+}

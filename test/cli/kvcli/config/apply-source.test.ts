@@ -1,0 +1,129 @@
+import { execFileSync } from "node:child_process";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import t from "tap";
+import { sourceOf } from "../../../../src/cli/kvcli/config/apply-source.ts";
+import { Arguments } from "../../../../src/cli/shared/program/command.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { tempDirectory } from "../../../framework/scope.ts";
+
+async function read(source: string, options: object = {}) {
+  const args = new Arguments({ prefix: "p/", source, ...options });
+  const { values } = await sourceOf({ args, terminal: new FakeTerminal(), argv: [] });
+  return Object.fromEntries(
+    [...values].map(([key, value]) => [key.slice(2), Buffer.from(value).toString("latin1")]),
+  );
+}
+
+function saved(files: Record<string, string | Uint8Array>): string {
+  const directory = tempDirectory(t);
+  for (const [name, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(directory, name)), { recursive: true });
+    writeFileSync(join(directory, name), content);
+  }
+  return directory;
+}
+
+const readFile = (name: string, content: string | Uint8Array, options?: object) =>
+  read(join(saved({ [name]: content }), name), options);
+
+t.test("YAML scalars stay as written, however the file was saved", async (t) => {
+  const text = `---
+# comment
+v: 1.10
+on: no
+007: 007
+none:
+quoted: "a\\tb"
+text: |
+  one
+  password: *x
+base: &base {host: a, port: 1}
+db:
+  <<: *base
+  port: 2
+list: [1.10, no, "7", {a: null}]
+empty: {}
+---
+`;
+  const expected = {
+    ...{ v: "1.10", on: "no", "007": "007", none: "", quoted: "a\tb", text: "one\npassword: *x\n" },
+    ...{ "base/host": "a", "base/port": "1", "db/host": "a", "db/port": "2" },
+    ...{ list: '[1.10,"no","7",{"a":null}]', empty: "{}" },
+  };
+  const windows = `\ufeff${text.replaceAll("\n", "\r\n")}`;
+  for (const content of [text, windows, Buffer.from(windows, "utf16le")])
+    t.strictSame(await readFile("c.YML", content), expected);
+});
+
+t.test("JSON is flattened, unless it is what kvd prints", async (t) => {
+  const nested =
+    '{"a":{"n":1.10,"big":12345678901234567890,"z":null},"items":[1, 2],"key":"k","value":"YQ=="}';
+  t.strictSame(await readFile("c.json", nested), {
+    ...{ "a/n": "1.10", "a/big": "12345678901234567890", "a/z": "null" },
+    ...{ items: "[1,2]", key: "k", value: "YQ==" },
+  });
+  t.strictSame(await readFile("c.json", '{"bin":{"value_b64":"/w=="}}'), { bin: "\xff" });
+  const page = '{"kind":"records","v":1,"revision":3,"items":[{"key":"p/a","value":"1"}]}';
+  t.strictSame(await readFile("c.json", page, { strip: "p/" }), { a: "1" });
+  t.strictSame(await readFile("c.json", page, { strip: "" }), { "p/a": "1" });
+  await t.rejects(readFile("c.json", page), /already begins with p\/: add --strip p\//);
+  t.strictSame(await readFile(".env", "A=1\n"), { A: "1" });
+});
+
+t.test("a file that is ambiguous or explosive is refused with its cause", async (t) => {
+  const levels = Array.from(
+    { length: 12 },
+    (_, at) => `a${at + 1}: &a${at + 1} [${Array(9).fill(`*a${at}`)}]\n`,
+  );
+  for (const [name, text, cause] of [
+    ["c.yaml", "a: 1\nb: 2\n'a': 3\n", /^line 3: a is given twice/],
+    ["c.json", '{"a":{"b":1,"b":2}}', /"b" is given twice/],
+    [".env", "A=1\nA=2\n", /A is given twice/],
+    ["c.csv", "key,value\na,1\na,2\n", /a is given twice/],
+    ["c.yaml", "a/b: 1\na:\n  b: 2\n", /a\/b is given twice, or two names flatten to it/],
+    ["c.yaml", `a0: &a0 []\n${levels.join("")}`, /aliases expand to too much data/],
+    ["c.yaml", "a: &a\n  <<: *a\n", /an alias refers to itself/],
+    ["c.yaml", "a: *secret\n", /alias has no anchor/],
+    ["c.yaml", "a: &secret\n", /anchor has no value/],
+    ["c.yaml", "a: !vault x\n", /tags are not supported/],
+    ["c.yaml", "a: {{ x }}\n", /put it in quotes/],
+    ["c.yaml", "a: 1\n---\nb: 2\n", /^line 2: a second document/],
+    ["c.yaml", "a:\n\tb: 1\n", /^line 2: Tabs/],
+    ["c.yaml", "- a\n", /not a map/],
+    ["c.jsonl", '{"key":"a","value":"1","ttl_ms":1000}\n', /has a lease or a TTL/],
+  ] as const)
+    await t.rejects(readFile(name, text), cause);
+});
+
+t.test("a directory has a key for each file that is not hidden, with its bytes", async (t) => {
+  const files = {
+    a: "x\r\n",
+    "d/b.yaml": Uint8Array.of(0, 255),
+    "d/empty": "",
+    ".git/config": "x",
+    "d/.swp": "x",
+  };
+  const directory = saved({ ...files, "..data/mounted": "m" });
+  symlinkSync("..data/mounted", join(directory, "mounted"));
+  symlinkSync("d", join(directory, "e"));
+  const below = (name: string) => ({ [`${name}/b.yaml`]: "\0\xff", [`${name}/empty`]: "" });
+  t.strictSame(await read(directory), { a: "x\r\n", ...below("d"), ...below("e"), mounted: "m" });
+});
+
+t.test("a link that leaves the directory, or anything but a file, is refused", async (t) => {
+  for (const [target, cause] of [
+    ["../outside", /leaves the directory/],
+    ["..", /leaves the directory/],
+    [".git/config", /leads to a hidden file/],
+    [".", /is a link to a directory, and is itself reached through one/],
+    ["nowhere", /ENOENT; remove the broken link/],
+    [undefined, /not a regular file/],
+  ] as const) {
+    const directory = join(saved({ outside: "x", "in/.git/config": "x" }), "in");
+    if (target === undefined) execFileSync("mkfifo", [join(directory, "link")]);
+    else symlinkSync(target, join(directory, "link"));
+    await t.rejects(read(directory), cause);
+  }
+  await t.rejects(read(saved({ large: Buffer.alloc(2 ** 21) })), /the limit for a value/);
+});

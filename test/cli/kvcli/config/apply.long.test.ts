@@ -1,0 +1,226 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import t from "tap";
+import { KVCLI } from "../../../../src/cli/kvcli.ts";
+import { Client } from "../../../../src/client/client.ts";
+import { text } from "../../../../src/client/text.ts";
+import { startCluster } from "../../../framework/clusters/test-cluster.ts";
+import { fc } from "../../../framework/fast-check.ts";
+import { override, restoreOverrides } from "../../../framework/override.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { runOn } from "../../../framework/processes/run-at.ts";
+import { tempDirectory } from "../../../framework/scope.ts";
+
+type Keys = Record<string, string>;
+
+t.setTimeout(300_000);
+const directory = tempDirectory(t);
+const cluster = await startCluster(t, { isEncrypted: true });
+const client = await cluster.client({ timeoutMs: 60_000 });
+const { kvcli } = cluster;
+const anyKeys = fc.dictionary(
+  fc.constantFrom("a", "b", "c/d", "c/e", "é"),
+  fc.constantFrom("", "1", "1.10", "x\n"),
+);
+let serial = 0;
+
+function fileOf(keys: Keys): string {
+  const path = join(directory, `${serial++}.json`);
+  writeFileSync(path, JSON.stringify(keys));
+  return path;
+}
+
+const apply = (prefix: string, keys: Keys, ...flags: string[]) =>
+  kvcli("apply", "--prefix", prefix, fileOf(keys), ...flags);
+const force = (prefix: string, keys: Keys, ...flags: string[]) =>
+  apply(prefix, keys, "--prune", "--allow-empty", "--yes", ...flags);
+const many = (count: number, value: string): Keys =>
+  Object.fromEntries(Array.from({ length: count }, (_, at) => [`k${at}`, value]));
+const undoOf = (stderr: string) => /to undo this: kvcli (.*)/.exec(stderr)?.[1]?.split(" ");
+
+async function stored(prefix: string): Promise<Keys> {
+  const keys: Keys = {};
+  for await (const item of client.scan({ prefix })) keys[text(item.key).slice(prefix.length)] = text(item);
+  return keys;
+}
+
+/** Runs `meanwhile` while the command waits for its confirmation. */
+function applyAfter(meanwhile: () => Promise<unknown>, prefix: string, keys: Keys) {
+  const terminal = new FakeTerminal({
+    KVD_ENDPOINTS: cluster.endpoints().join(),
+    KVD_KEY_FILE: cluster.keyFile,
+  });
+  terminal.typed = "y";
+  terminal.ask = () => meanwhile().then(() => "y");
+  return runOn(terminal, KVCLI, [
+    "apply",
+    "--prefix",
+    prefix,
+    fileOf(keys),
+    "--prune",
+    "--allow-empty",
+    "--timeout",
+    "60s",
+  ]);
+}
+
+t.test(
+  "the prefix equals the source, a second run writes nothing, and the undo brings back the earlier state",
+  (t) =>
+    fc.assert(
+      fc.property(anyKeys, anyKeys, fc.boolean(), async (old, wanted, prunes) => {
+        const prefix = `p${serial++}/`;
+        await force(prefix, old);
+        const flags = ["--yes", "--allow-empty", ...(prunes ? ["--prune"] : [])];
+        const { status, stderr } = await apply(prefix, wanted, ...flags);
+        t.same([status, await stored(prefix)], [0, prunes ? wanted : { ...old, ...wanted }]);
+        const revision = await client.revisions();
+        t.match(await apply(prefix, wanted, ...flags), { status: 0, stdout: /^nothing to apply/ });
+        t.equal(await client.revisions(), revision);
+        const undo = undoOf(stderr);
+        if (undo !== undefined) await kvcli(...undo, "--yes");
+        t.same(await stored(prefix), old);
+      }),
+      { numRuns: 30 },
+    ),
+);
+
+t.test("of two runs that planned from the same state, one wins whole", (t) =>
+  fc.assert(
+    fc.property(anyKeys, anyKeys, anyKeys, async (old, left, right) => {
+      const prefix = `p${serial++}/`;
+      await force(prefix, old);
+      const waiting: (() => void)[] = [];
+      const arrive = () =>
+        new Promise<void>((resolve) => waiting.push(resolve) >= 2 && waiting.map((wake) => wake()));
+      const runs = await Promise.all(
+        [left, right].map((keys) => applyAfter(arrive, prefix, keys).finally(() => void arrive())),
+      );
+      const winners = [left, right].filter((_, at) => runs[at]?.stdout.includes("applied"));
+      const planners = runs.filter(({ stdout }) => stdout.includes("plan:"));
+      t.equal(winners.length, Math.min(1, planners.length));
+      t.equal(runs.filter(({ status }) => status === 1).length, planners.length - winners.length);
+      t.same(await stored(prefix), winners[0] ?? old);
+    }),
+    { numRuns: 30 },
+  ),
+);
+
+t.test("any change since the plan stops it, also among more keys than it can compare", async (t) => {
+  for (const count of [3, 2500])
+    for (const change of [
+      (p: string) => client.delete(`${p}k2`),
+      (p: string) => client.put(`${p}k2`, "x"),
+      (p: string) => client.put(`${p}new`, "x"),
+    ]) {
+      const prefix = `p${serial++}/`;
+      await force(prefix, many(count, "1"), "--in-parts");
+      const ended = await applyAfter(() => change(prefix), prefix, { ...many(count, "1"), k0: "2" });
+      t.match(ended, { status: 1, stderr: /nothing was changed: the prefix has changed/ });
+      t.equal(await client.getText(`${prefix}k0`), "1");
+    }
+});
+
+t.test("a delete that slips past the compares is reported", async (t) => {
+  await force("slip/", many(1500, "1"), "--in-parts");
+  t.teardown(restoreOverrides);
+  override(
+    Client.prototype,
+    "txn",
+    (txn) =>
+      (...args) =>
+        client.delete("slip/k999").then(() => txn(...args)),
+  );
+  const ended = await force("slip/", { ...many(1500, "1"), k0: "2" });
+  t.match(ended, { status: 1, stdout: /applied/, stderr: /another client changed slip\/k999/ });
+});
+
+t.test(
+  "a dry run shows old values and drift, and its revision pins the plan, also after a compaction",
+  async (t) => {
+    await force("pin/", { a: "old", gone: "1" });
+    const plan = async () => {
+      const { status, stdout } = await apply("pin/", { a: "new" }, "--prune", "--dry-run", "-o", "json");
+      t.equal(status, 1);
+      return stdout
+        .trim()
+        .split("\n")
+        .map((line) => JSON.parse(line));
+    };
+    const lines = await plan();
+    t.match(lines, [
+      { action: "change", before: "old", after: "new" },
+      { action: "delete", key: "pin/gone" },
+      { change: 1, delete: 1 },
+    ]);
+    const pinned = lines[2].revision;
+    t.match(await force("pin/", { a: "other" }, "--if-rev", pinned), { status: 1 }, "another source");
+    await client.delete("pin/gone");
+    for (const pin of [pinned, pinned.split(":")[0]])
+      t.match(await force("pin/", { a: "new" }, "--if-rev", pin), { status: 1 });
+    const { revision } = (await plan()).at(-1);
+    await client.compact((await client.put("elsewhere", "1")).revision);
+    t.match(await force("pin/", { a: "new" }, "--if-rev", revision), { status: 0, stdout: /applied/ });
+    t.match(await apply("pin/", { a: "new" }, "--dry-run"), { status: 0 });
+    t.match(await force("pin/", { a: "3" }, "--if-rev", `${await client.revisions()}`), {
+      status: 0,
+      stdout: /applied/,
+    });
+  },
+);
+
+t.test(
+  "locks and expiring keys are spared and not promoted, and their changes do not stop a plan",
+  async (t) => {
+    const lock = await client.lock("app/job");
+    await client.put("app/session", "s", { ttlMs: 600_000 });
+    const churn = () =>
+      Promise.all([client.put("app/session", "t", { ttlMs: 600_000 }), client.lock("app/other")]);
+    t.match(await applyAfter(churn, "app/", { a: "1" }), { status: 0, stdout: /2 spared/ });
+    t.strictSame([lock.isHeld, await client.getText("app/session")], [true, "t"]);
+    t.match(await force("app/", { a: "2", session: "x" }), {
+      status: 1,
+      stderr: /app\/session has a lease or a TTL/,
+    });
+    t.match(await kvcli("apply", "--prefix", "prod/", "--from-prefix", "app/", "--yes"), { status: 0 });
+    t.same(await stored("prod/"), { a: "1" });
+  },
+);
+
+t.test("a mistake in the command prunes nothing", async (t) => {
+  await force("safe/", { a: "1" });
+  for (const [words, status, stderr] of [
+    [["--prefix", "safe/", fileOf({})], 2, /the source has no keys/],
+    [["--prefix", "safe/", tempDirectory(t)], 2, /the source has no keys/],
+    [["--prefix", "safe/", "--from-prefix", "typo/"], 2, /the source has no keys/],
+    [["--prefix", "safe/", "--from-prefix", "safe/x/"], 2, /overlap/],
+    [["--prefix", "safe/", join(directory, "missing")], 9, /ENOENT/],
+    [["--prefix", "saf", fileOf({ b: "1" })], 2, /end it with a separator/],
+    [["--prefix", "", fileOf({ b: "1" })], 2, /--prefix is empty/],
+  ] as const)
+    t.match(await kvcli("apply", ...words, "--prune", "--yes"), { status, stderr });
+  t.match(await apply("safe/", { b: "1" }, "--prune"), { status: 2, stderr: /--yes is required/ });
+  t.same(await stored("safe/"), { a: "1" });
+});
+
+t.test("a plan is one transaction up to the limit, and beyond it only if parts are accepted", async (t) => {
+  t.match(await force("fits/", many(999, "1")), { status: 0, stdout: /applied {2}rev=\d+\n/ });
+  t.match(await cluster.kvadm("shard", "create", "users/", "--groups", "2"), { status: 0 });
+  t.match(await force("users/{a}/", many(3, "1")), { status: 0 }, "one tag");
+  for (const [prefix, keys] of [
+    ["long/", many(1000, "1")],
+    ["heavy/", many(3, "x".repeat(1_500_000))],
+    ["users/", many(20, "1")],
+  ] as const) {
+    const before = await stored(prefix);
+    t.match(await force(prefix, keys, "--keys-only"), {
+      status: 5,
+      stderr: /does not fit in one transaction/,
+    });
+    t.same(await stored(prefix), before);
+    const { status, stderr } = await force(prefix, keys, "--keys-only", "--in-parts");
+    t.same([status, await stored(prefix)], [0, keys]);
+    await kvcli(...(undoOf(stderr) ?? []), "--yes");
+    t.same(await stored(prefix), before, "the undo");
+  }
+});

@@ -1,0 +1,72 @@
+import { join } from "node:path";
+import t from "tap";
+import { pause } from "../../../../src/system/io/system-timers.ts";
+import { startCluster } from "../../../framework/clusters/test-cluster.ts";
+
+t.setTimeout(300_000);
+
+for (const isSharded of [false, true])
+  t.test(
+    `each change is listed once, from the history or the backup, or its time is named${isSharded ? ", with shards" : ""}`,
+    async (t) => {
+      const cluster = await startCluster(t, { nodes: 1, isEncrypted: true });
+      const client = await cluster.client({ timeoutMs: 60_000 });
+      const kvadm = async (line: string) => t.match(await cluster.kvadmLine(line), { status: 0 }, line);
+      const from = ["--from", join(cluster.dir, "backup")];
+      const write = async (value: string) => {
+        await pause(5);
+        for (const key of ["app/{a}/k", "app/{b}/k", "other"]) await client.put(key, value);
+        await pause(5);
+      };
+      async function history(...words: string[]) {
+        const { stdout, stderr } = await cluster.kvcli("history", ...words, "-o", "json");
+        const lines = stdout
+          .split("\n")
+          .slice(0, -1)
+          .map((line) => JSON.parse(line));
+        const valuesOf = (name: string) =>
+          lines.flatMap(({ key, value = "-" }) => (key === name ? value : [])).join("");
+        const gaps = lines.filter(({ kind }) => kind === "history-gap").length;
+        return {
+          values: ["app/{a}/k", "app/{b}/k", "other"].map(valuesOf).join(),
+          gaps,
+          stderr,
+          last: lines.at(-1),
+        };
+      }
+      await kvadm("backup run --to @/backup");
+      await write("1");
+      if (isSharded) await kvadm("shard create app/ --groups 2");
+      await write("2");
+      const last = { value: "2", previous: { value: "1" }, author: { kind: "principal" }, time: /Z$/ };
+      t.match(await history("--prefix", "app/"), { values: /^12,12,$/, gaps: 0, stderr: /^$/, last });
+
+      await kvadm("backup run --to @/backup");
+      await kvadm("compact --history now --force");
+      const since = new Date().toISOString();
+      await write("3");
+      await client.delete("app/{a}/k");
+      t.match(await history("--prefix", "app/", ...from), { values: /^123-,123,$/, gaps: 0 });
+      t.match(await history("--prefix", "app/{b}/", ...from), { values: /^,123,$/, gaps: 0 });
+      t.match(await history("other", "--since", "1h", ...from), { values: /^,,123$/, gaps: 0 });
+      t.match(await history("--prefix", "app/", "--since", since), { values: /^3-,3,$/, gaps: 0 });
+      t.match(await history("--prefix", "app/", "--at", since, ...from), { values: /^12,12,$/, gaps: 0 });
+      t.match(await history("--prefix", "app/"), {
+        values: /^3-,3,$/,
+        gaps: 1,
+        stderr: /are missing: .* no backup/,
+      });
+
+      await kvadm("compact --history now --force");
+      await write("4");
+      t.match(await history("--prefix", "app/", ...from), {
+        values: /^124,124,$/,
+        gaps: 1,
+        stderr: /lacks them/,
+      });
+      t.match(await cluster.kvcli("history", "--prefix", "app/", "--from", cluster.dir), {
+        status: 2,
+        stderr: /no backup/,
+      });
+    },
+  );

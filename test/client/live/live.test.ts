@@ -1,0 +1,127 @@
+import t from "tap";
+import { z } from "zod";
+import type { KvdError } from "../../../src/core/base/errors.ts";
+import { threeNodes } from "../../framework/simulation/fake-nodes.ts";
+import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
+
+const schema = z.object({ workers: z.coerce.number().int(), db: z.object({ host: z.string() }).optional() });
+const asItIs = (input: unknown) => input;
+
+t.test(
+  "an invalid change is reported, and leaves the last good value, however fast the changes come",
+  async (t) => {
+    const { client, ended, cluster } = virtualCluster(1);
+    await ended(
+      client.putAll([
+        ["app/workers", "4"],
+        ["app/db/host", "a"],
+        ["apple", "x"],
+      ]),
+    );
+    const errors: KvdError[] = [];
+    const live = await ended(client.live({ prefix: "app/", schema, onError: (error) => errors.push(error) }));
+    const typed: number = live.value.workers;
+    t.strictSame([typed, live.value.db, live.revision], [4, { host: "a" }, 1]);
+    const [good] = await ended(
+      Promise.all([client.put("app/workers", "5"), client.put("app/workers", "five")]),
+    );
+    await cluster.runFor(100);
+    t.strictSame([live.value.workers, live.revision, live.isCurrent], [5, good.revision, true]);
+    t.match(errors, [
+      { message: /^'app\/' is invalid at revision 3: workers: /, failure: { code: "bad_value" } },
+    ]);
+    t.equal(live.error, errors[0]);
+    await t.rejects(
+      ended(client.live({ prefix: "app/", schema })),
+      /invalid at revision 3/,
+      "as a first value",
+    );
+    await ended(client.put("app/workers", "6"));
+    await cluster.runFor(100);
+    t.strictSame([live.value.workers, live.error], [6, undefined]);
+  },
+);
+
+t.test("a key is JSON, a prefix is nested text, and no name is special", async (t) => {
+  const { client, ended } = virtualCluster(1);
+  const read = async (options: object) => (await ended(client.live({ schema: asItIs, ...options }))).value;
+  t.strictSame([await read({ key: "k" }), await read({ prefix: "p/" })], [undefined, {}]);
+  await ended(
+    client.putAll([
+      ["k", "[1]"],
+      ["p/__proto__/x", "1.10"],
+      ["p/toString", "2"],
+      ["q/a", "1"],
+      ["q/a/b", "2"],
+    ]),
+  );
+  t.strictSame([await read({ key: "k" }), await read({ key: "k", format: "text" })], [[1], "[1]"]);
+  t.equal(JSON.stringify(await read({ prefix: "p/" })), '{"__proto__":{"x":"1.10"},"toString":"2"}');
+  t.equal(
+    JSON.stringify(await read({ prefix: "p/", format: "json" })),
+    '{"__proto__":{"x":1.1},"toString":2}',
+  );
+  t.notOk("x" in {});
+  await t.rejects(read({ prefix: "q/" }), /a is both a key and a folder/);
+  await t.rejects(read({ prefix: "q" }), /end it with a separator/);
+  await t.rejects(read({}), /either a key or a prefix/);
+  await t.rejects(read({ key: "k", schema: {} }), /expected a Standard Schema/);
+  await t.rejects(read({ key: "k", schema: async () => Promise.reject(new Error("no")) }), /revision 1: no$/);
+});
+
+t.test("a loop gets each value whole, is not woken by an equal one, and ends on close", async (t) => {
+  const { client, ended, cluster } = virtualCluster(1);
+  const live = await ended(client.live({ prefix: "a/", schema: asItIs }));
+  const seen: unknown[] = [];
+  const loop = (async () => {
+    for await (const value of live) seen.push(value);
+  })();
+  for (const value of ["1", "1", "2"]) {
+    await ended(
+      client.putAll([
+        ["a/x", value],
+        ["a/y", value],
+      ]),
+    );
+    await cluster.runFor(6000);
+  }
+  live.close();
+  await loop;
+  t.strictSame(seen, [{}, { x: "1", y: "1" }, { x: "2", y: "2" }]);
+  t.equal(live.isCurrent, false);
+});
+
+t.test("without a quorum, a live value says so, and starts only if that is allowed", async (t) => {
+  const { client, ended, cluster, node } = virtualCluster(3);
+  await ended(client.put("k", "1", { timeoutMs: 30_000 }));
+  const errors: KvdError[] = [];
+  const options = { key: "k", schema: z.number(), onError: (error: KvdError) => errors.push(error) };
+  const running = await ended(client.live(options));
+  await cluster.runFor(1000);
+  for (const id of [1, 2]) node(id).host.pause();
+  await cluster.runFor(20_000);
+  t.match([running.isCurrent, running.value, errors], [false, 1, [{ failure: { retryable: true } }]]);
+  t.match(await ended(client.live(options)).catch((error) => error), { failure: { retryable: true } });
+  const stale = await ended(client.live({ ...options, allowStale: true }));
+  await cluster.runFor(1000);
+  t.strictSame([stale.isCurrent, stale.value], [false, 1]);
+  for (const id of [1, 2]) node(id).host.resume();
+  await ended(client.put("k", "2", { timeoutMs: 30_000 }));
+  await cluster.runFor(10_000);
+  for (const live of [running, stale]) t.strictSame([live.isCurrent, live.value], [true, 2]);
+});
+
+t.test("a change to one key does not read the others again", async (t) => {
+  const { world, nodes } = threeNodes();
+  const client = world.client();
+  await world.resolve(client.putAll(Array.from({ length: 50 }, (_, at) => [`a/${at}`, "old"] as const)));
+  const live = await world.resolve(client.live({ prefix: "a/", schema: z.record(z.string(), z.string()) }));
+  const lists = () => nodes.flatMap(({ received }) => received).filter(({ kind }) => kind === "range").length;
+  t.equal(lists(), 1);
+  await world.resolve(client.put("a/7", "new"));
+  await world.run(100);
+  t.strictSame([live.value["7"], lists()], ["new", 1]);
+  client.close();
+  await world.run(100);
+  await t.rejects(live[Symbol.asyncIterator]().next(), /client was closed/);
+});
