@@ -524,7 +524,8 @@ export class Client {
    * change leaves the last good value in place. Rejects with `bad_value` if the first value is invalid.
    */
   live<Value>(options: LiveOptions<Value>): Promise<Live<Value>> {
-    return Live.open({ watches: this.#watches, warn: this.#system.warn }, options);
+    const { clock, timers, warn } = this.#system;
+    return Live.open({ watches: this.#watches, clock, timers, warn }, options);
   }
 
   /**

@@ -2,6 +2,8 @@
 // last good value is then the same in every process.
 
 import { failure, KvdError } from "../../core/base/errors.ts";
+import type { Clock, Timers } from "../../core/base/seams.ts";
+import { pause } from "../../core/calls/pause.ts";
 import { shownKey } from "../../core/kv/key-text.ts";
 import { bytesOf } from "../arguments/key-bytes.ts";
 import { misuse, type Names, shown, validateOptions } from "../arguments/misuse.ts";
@@ -43,8 +45,13 @@ const NAMES: Names<LiveOptions<unknown>> = {
   signal: "signal",
 };
 
+/** A backlog is validated in slices of this length, so that timers run in between and locks are renewed. */
+const SLICE_MS = 10;
+
 interface LiveSource {
   readonly watches: Watches;
+  readonly clock: Clock;
+  readonly timers: Timers;
   readonly warn: ((message: string) => void) | undefined;
 }
 
@@ -123,11 +130,11 @@ export class Live<Value> implements AsyncIterable<Value> {
   }
 
   async #start(
-    { watches }: LiveSource,
+    source: LiveSource,
     { key, prefix = "", timeoutMs, signal }: LiveOptions<Value>,
     consistency: "linearizable" | "sequential",
   ): Promise<void> {
-    const watch = watches.beginNow({
+    const watch = source.watches.beginNow({
       ...(key === undefined ? { prefix } : { key }),
       ...(timeoutMs !== undefined && { timeoutMs }),
       ...(signal && { signal }),
@@ -141,7 +148,7 @@ export class Live<Value> implements AsyncIterable<Value> {
       const { value: first } = await states.next();
       if (first === undefined) throw signal?.reason;
       this.#good = { value: await this.#parse(first), revision: first.revision };
-      void this.#follow(states);
+      void this.#follow(states, source);
     } catch (error) {
       watch.close();
       throw error;
@@ -154,11 +161,17 @@ export class Live<Value> implements AsyncIterable<Value> {
     this.#report(error);
   }
 
-  async #follow(states: AsyncIterable<State>): Promise<void> {
+  async #follow(states: AsyncIterable<State>, { clock, timers }: LiveSource): Promise<void> {
+    let busyMs = 0;
     try {
       for await (const state of states) {
         this.#outage = undefined;
+        const startMs = clock.nowMs();
         if (state.isNew) await this.#take(state);
+        busyMs += clock.nowMs() - startMs;
+        if (busyMs < SLICE_MS) continue;
+        busyMs = 0;
+        await pause(timers, 0);
       }
       this.#finish({});
     } catch (error) {

@@ -1,5 +1,6 @@
 import { copyBytes, equalBytes } from "../../core/base/bytes.ts";
 import { keyText } from "../../core/kv/key-text.ts";
+import { lockOf } from "../../core/kv/lock-key.ts";
 import type { CurrentWatch } from "./current-watch.ts";
 import type { Watch } from "./watch.ts";
 import { offsetOf } from "./watch-cursor.ts";
@@ -19,16 +20,17 @@ export interface State {
   readonly isNew: boolean;
 }
 
-/** Turns a watch with `now` and `progress` into whole states. The first is yielded even if there are no keys. */
+/** Turns a watch with `now` and `progress` into whole states, without the keys of locks. The first is yielded even if there are no keys. */
 export async function* statesOf(watch: Watch | CurrentWatch): AsyncGenerator<State, void, undefined> {
   const items = new Map<string, Item>();
   let isNew = true;
   for await (const event of watch) {
-    if (event.kind === "delete") isNew = items.delete(keyText(event.key)) || isNew;
-    if (event.kind === "put") {
-      const [name, { value }] = [keyText(event.key), event.record];
+    if (event.kind !== "progress") {
+      const name = keyText(event.key);
+      const value = event.kind === "put" && !lockOf(event.key, event.record) ? event.record.value : undefined;
       const known = items.get(name)?.value;
-      if (known === undefined || !equalBytes(known, value)) {
+      if (value === undefined) isNew = items.delete(name) || isNew;
+      else if (known === undefined || !equalBytes(known, value)) {
         // A view would keep its whole page in memory.
         items.set(name, { key: copyBytes(event.key), value: copyBytes(value) });
         isNew = true;

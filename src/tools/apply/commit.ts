@@ -6,6 +6,7 @@ import type { Client } from "../../client/client.ts";
 import type { Revisions } from "../../client/options.ts";
 import type { RestoreStep } from "../../client/replies.ts";
 import { watchedInterval } from "../../client/watches/watches.ts";
+import { equalBytes, keyAfter, prefixEnd } from "../../core/base/bytes.ts";
 import {
   ITEM_BYTES,
   RANGE_READ_BYTES_MAX,
@@ -21,6 +22,8 @@ import { conflict, type Plan, planOf } from "./plan.ts";
 
 /** A new lock key fails the compare of the prefix, but is no reason to give up. */
 const ATTEMPTS_MAX = 20;
+/** The compare of the prefix leaves out this many expiring keys, so that their renewals do not fail it. */
+const SKIPPED_KEYS_MAX = 100;
 /** The node adds the principal's name to a transaction. */
 const OWNER_BYTES = 1024;
 
@@ -30,20 +33,20 @@ export interface Applied {
   /** To undo it, restore from `before`, and only the revisions `written`. */
   readonly before: Revisions;
   readonly written: string | undefined;
-  /** The keys that another client changed meanwhile, and that therefore differ from the source. */
-  readonly overtaken: readonly Uint8Array[];
+  /** Finds the keys that another client changed meanwhile, and that therefore differ from the source. */
+  overtaken(): Promise<readonly Uint8Array[]>;
 }
 
 /** Why the plan cannot be one transaction; undefined if it can. */
 export async function misfitOf(client: Client, plan: Plan): Promise<string | undefined> {
-  const { changes, ranges, stored, storedBytes, source } = plan;
+  const { changes, stored, spared, bytes, source } = plan;
   const { map } = await client.shards.view();
   if (locate(map.prefixes, watchedInterval({ prefix: source.prefix })).kind === "spread")
     return "the prefix spans several tags of a sharded prefix";
-  if (stored.size > SLOT_KEYS_MAX || storedBytes > RANGE_READ_BYTES_MAX)
+  if (stored.size + spared.length > SLOT_KEYS_MAX || bytes > RANGE_READ_BYTES_MAX)
     return `a transaction can compare ${SLOT_KEYS_MAX} keys with ${RANGE_READ_BYTES_MAX} bytes, and the prefix has more`;
-  if (changes.length + ranges.length > TXN_OPERATIONS_MAX)
-    return `it has ${changes.length} changes, and the limit is ${Math.max(0, TXN_OPERATIONS_MAX - ranges.length)}`;
+  if (changes.length >= TXN_OPERATIONS_MAX)
+    return `it has ${changes.length} changes, and the limit is ${TXN_OPERATIONS_MAX - 1}`;
   return bytesLeftBy(bareTransactionOf(plan)) < 0
     ? `its keys and values exceed ${TXN_BYTES_MAX} bytes`
     : undefined;
@@ -60,21 +63,23 @@ export async function applyWhole(client: Client, reviewed: Plan): Promise<Applie
       return {
         before: revision - 1,
         written: `${revision}`,
-        overtaken: await deletedAmong(unguarded, client, plan, revision),
+        overtaken: () => deletedAmong(unguarded, client, plan, revision),
       };
   }
-  throw conflict("other clients keep creating keys with a lease or a TTL in the prefix; move them out of it");
+  throw conflict("other clients keep writing keys with a lease or a TTL in the prefix; move them out of it");
 }
 
-/** Writes in batches, as a restore does. A key that changes meanwhile is skipped. */
+/** Writes in batches, as a restore does. A key that changes meanwhile is skipped. `onStart` gets the state before the first. */
 export async function applyInParts(
   client: Client,
   plan: Plan,
-  onWritten: (key: Uint8Array) => void,
+  onStart: (before: Revisions) => void,
+  onWritten: () => void,
 ): Promise<Applied> {
   const job = await client.restore({ prefix: plan.source.prefix, from: async function* () {} });
   // The restore has pinned its state before this check, so its undo leads back to the plan's.
   await confirmed(client, plan);
+  onStart(job.seen);
   const steps = plan.changes.map(
     (change): RestoreStep => ({
       action: change.after === undefined ? "delete" : "put",
@@ -84,9 +89,9 @@ export async function applyInParts(
   const overtaken: Uint8Array[] = [];
   for await (const { action, difference } of job.apply(steps)) {
     if (action === "leave") overtaken.push(difference.key);
-    onWritten(difference.key);
+    onWritten();
   }
-  return { before: job.seen, written: job.written, overtaken };
+  return { before: job.seen, written: job.written, overtaken: async () => overtaken };
 }
 
 /** Rejects with `condition_failed` if a key without a lease or a TTL differs from what it was at `from`. */
@@ -106,9 +111,21 @@ async function confirmed(client: Client, reviewed: Plan): Promise<Plan> {
   return plan;
 }
 
-function bareTransactionOf({ ranges, stored, changes, seen }: Plan): Required<Omit<TxnRequest, "else">> {
+function bareTransactionOf({
+  source: { prefix },
+  stored,
+  spared,
+  changes,
+  seen,
+}: Plan): Required<Omit<TxnRequest, "else">> {
   // A later write has a higher revision than every key of the plan's state.
   const revision = 1 + [...stored.values()].reduce((left, right) => Math.max(left, right), Number(seen));
+  const skipped = spared.slice(0, Math.min(SKIPPED_KEYS_MAX, TXN_OPERATIONS_MAX - 1 - changes.length));
+  const ends = [...skipped, prefixEnd(prefix)];
+  const ranges = [prefix, ...skipped.map(keyAfter)].flatMap((start, at) => {
+    const end = ends[at];
+    return end && equalBytes(start, end) ? [] : { start, ...(end && { end }) };
+  });
   return {
     if: ranges.map((range) => ({ range, revision, is: "<" })),
     do: changes.map(({ key, after }) =>

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
-import { join, relative, sep } from "node:path";
+import { dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
 import { VALUE_BYTES_MAX } from "../../core/base/limits.ts";
 import { localError, ProgramError, usageError } from "../../core/base/program-error.ts";
 import { printable, refuseReplaced } from "../../system/text/key-text.ts";
@@ -13,17 +13,19 @@ const HIDDEN_TARGET = /^\.(?!\.\w)/;
  */
 export function readDirectory(directory: string, add: (name: string, value: Uint8Array) => void): void {
   const root = realpathSync(directory);
+  // The repository can also make a relative source itself a link.
+  const typed = resolve(directory);
+  if (!isAbsolute(directory) && root !== typed && !isShown(dirname(typed), root))
+    throw usageError(
+      `'${printable(directory)}' is a link to ${printable(root)}: if you mean that, specify it`,
+    );
   /** A second link to a directory could repeat it endlessly. */
   const linked = new Set<string>();
   const visit = (path: string, name: string): void => {
     const refusal = (reason: string): Error => usageError(`'${printable(join(directory, name))}' ${reason}`);
     refuseReplaced(printable(name), "rename the file");
     const target = realpathSync(path);
-    if (
-      relative(root, target)
-        .split(sep)
-        .some((part) => HIDDEN_TARGET.test(part))
-    )
+    if (!isShown(root, target))
       throw refusal("is a link that leaves the directory, or leads to a hidden file: replace it with a copy");
     const found = statSync(target);
     if (found.isDirectory()) {
@@ -53,4 +55,10 @@ export function readDirectory(directory: string, add: (name: string, value: Uint
     }
   };
   visitOrExplain(root, "");
+}
+
+function isShown(directory: string, target: string): boolean {
+  return !relative(directory, target)
+    .split(sep)
+    .some((part) => HIDDEN_TARGET.test(part));
 }

@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import type { Client } from "../../client/client.ts";
-import type { IntervalOptions, Revisions } from "../../client/options.ts";
+import type { Revisions } from "../../client/options.ts";
 import type { Difference } from "../../client/replies.ts";
-import { equalBytes, keyAfter, prefixEnd } from "../../core/base/bytes.ts";
+import { equalBytes } from "../../core/base/bytes.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import type { KeyRecord } from "../../core/kv/key-record.ts";
 import { keyText, textBytes } from "../../core/kv/key-text.ts";
@@ -22,12 +22,12 @@ export interface Plan {
   readonly changes: readonly Difference[];
   /** The revision of each stored key that does not expire, by `keyText`. */
   readonly stored: ReadonlyMap<string, number>;
-  /** The prefix without its runs of expiring keys, and the bytes of the values in that. */
-  readonly ranges: readonly IntervalOptions[];
-  readonly storedBytes: number;
-  /** The number of keys that the source lacks, and that stay all the same. */
+  /** The keys with a lease or a TTL, in order. */
+  readonly spared: readonly Uint8Array[];
+  /** Of all values in the prefix. */
+  readonly bytes: number;
+  /** The number of keys that the source lacks, and that stay without `prunes`. */
   readonly kept: number;
-  readonly spared: number;
   /** Identifies `stored` and `changes`. Unlike a revision, it can be checked after the history is compacted. */
   readonly digest: string;
 }
@@ -43,43 +43,29 @@ export async function planOf(
   const missing = new Map(source.values);
   const changes = new Map<string, Difference>();
   const stored = new Map<string, number>();
-  const ranges: IntervalOptions[] = [];
-  const counts = { storedBytes: 0, kept: 0, spared: 0 };
-  let [start, isInRun] = [prefix, false];
+  const spared: Uint8Array[] = [];
+  let [bytes, kept] = [0, 0];
   for await (const item of client.scan({ prefix })) {
     const { key, record } = item;
     const name = keyText(key);
     const value = missing.get(name);
     const isEqual = missing.delete(name) && value !== undefined && equalBytes(value, record.value);
     onProgress(key);
+    bytes += record.value.length;
     if (expires(item)) {
       if (value !== undefined)
         throw conflict(`${showKey(key)} has a lease or a TTL: delete it, or remove it from the source`);
-      if (!isInRun && !equalBytes(start, key)) ranges.push({ start, end: key });
-      start = keyAfter(key);
-      counts.spared++;
+      spared.push(key);
     } else {
       stored.set(name, record.modRevision);
-      counts.storedBytes += record.value.length;
-      if (value === undefined && !prunes) counts.kept++;
+      if (value === undefined && !prunes) kept++;
       else if (!isEqual) changes.set(name, changeOf(key, record, value));
     }
-    isInRun = expires(item);
   }
-  const end = prefixEnd(prefix);
-  ranges.push({ start, ...(end && { end }) });
   for (const [name, value] of missing) changes.set(name, changeOf(textBytes(name), undefined, value));
   const sorted = [...changes.keys()].sort().flatMap((name) => changes.get(name) ?? []);
-  return {
-    source,
-    prunes,
-    seen,
-    changes: sorted,
-    stored,
-    ranges,
-    ...counts,
-    digest: digestOf(stored, sorted),
-  };
+  const digest = digestOf(stored, sorted);
+  return { source, prunes, seen, changes: sorted, stored, spared, bytes, kept, digest };
 }
 
 export function conflict(reason: string): ProgramError {

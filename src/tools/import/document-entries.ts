@@ -6,6 +6,7 @@ import { entriesOfTree } from "./tree-entries.ts";
 
 type JsonObject = Extract<Json, { kind: "object" }>;
 
+const LISTS = ["items", "records"];
 /** Metadata fields that kvcli, HTTP and etcdctl emit alongside the entries, and their formats. */
 const BESIDE_LIST: ReadonlyMap<string, RegExp> = new Map([
   ["kind", /^"records"$/],
@@ -23,7 +24,7 @@ export function entriesOfDocument(
   text: string,
   source: RecordSource,
   mayNest: boolean,
-): readonly FoundEntry[] {
+): Iterable<FoundEntry> {
   const json = parseJson(Buffer.from(text), "refused");
   if (typeof json === "string") return entriesOfLines(text, json, source);
   if (json.kind === "array") return entriesOfList(json.items, source);
@@ -36,13 +37,12 @@ export function entriesOfDocument(
     return [entryOfRecord(json, "entry 1 (an object with a key and a value is one entry)", source, "line")];
   if (source.format === "etcd" && (members.has("header") || members.has("kvs")))
     return entriesOfEtcd(json, source);
-  const header = members.get("header")?.value;
-  if (header?.kind === "object" && header.members.has("revision"))
+  if (isFromEtcd(members))
     throw hinted(
       "etcdDump",
       usageError(`the input is an export from etcd, but was read as ${source.format}`),
     );
-  for (const name of ["items", "records"]) {
+  for (const name of LISTS) {
     const list = members.get(name)?.value;
     if (list?.kind !== "array") continue;
     refuseLoss(json, [name], list.items.length);
@@ -59,9 +59,17 @@ export function entriesOfDocument(
 /** Whether an object is one record, or a list of records as kvd or etcd prints it. Settings may have the same names. */
 function hasRecords({ members }: JsonObject, names: readonly string[]): boolean {
   if (names.length === 2 && names.includes("key") && names.includes("value")) return true;
-  if (members.has("create_revision") || (members.has("header") && members.has("kvs"))) return true;
-  const others = names.filter((name) => !BESIDE_LIST.has(name));
-  return members.has("revision") && others.length === 1 && ["items", "records"].includes(others[0] ?? "");
+  if (members.has("create_revision") || isFromEtcd(members)) return true;
+  const [name = "", other] = members.keys().filter((one) => !BESIDE_LIST.has(one));
+  const list = members.get(name)?.value;
+  const isRecord = (item: Json) =>
+    item.kind === "object" && item.members.keys().some((one) => /^key(?:_b64)?$/i.test(one));
+  return other === undefined && LISTS.includes(name) && list?.kind === "array" && list.items.every(isRecord);
+}
+
+function isFromEtcd(members: JsonObject["members"]): boolean {
+  const header = members.get("header")?.value;
+  return header?.kind === "object" && header.members.has("revision");
 }
 
 function entriesOfList(items: readonly Json[], source: RecordSource): readonly FoundEntry[] {

@@ -140,7 +140,7 @@ async function wholeEntries(
   text: string,
   format: Exclude<ReadOptions["format"], "jsonl">,
   { shape, isNamed, hasHeader, isTsv, isLiteral, warn }: ReadOptions,
-): Promise<readonly FoundEntry[]> {
+): Promise<Iterable<FoundEntry>> {
   const unique = (entries: readonly FoundEntry[]) =>
     shape === "tree" ? entries : lastOfEachKey(entries, warn);
   switch (format) {

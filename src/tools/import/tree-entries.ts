@@ -7,27 +7,35 @@ import { entryOfFields, refuseInvisible, storedValueOf } from "./records.ts";
 /**
  * Flattens nested objects, and joins their names with a slash. A list is one value, its JSON text: with a key for each
  * item, a list that got shorter would keep its old end.
+ * Entries are made on demand, because a long name multiplies with the values below it.
  */
-export function entriesOfTree(json: Json): readonly FoundEntry[] {
+export function entriesOfTree(json: Json): Iterable<FoundEntry> {
   if (json.kind !== "object") throw usageError("the input is not a map of names to values");
-  const entries: FoundEntry[] = [];
-  const add = (key: string, value: Json): void => {
-    const where = `entry ${entries.length + 1}`;
-    if (key.length > KEY_BYTES_MAX)
-      throw usageError(`${where} has a name of more than ${KEY_BYTES_MAX} bytes`);
-    const members = value.kind === "object" ? [...value.members] : [];
-    // This is how `kvcli watch --write` saves a value that is not text.
-    const [, encoded] = members.length === 1 && members[0]?.[0] === "value_b64" ? members[0] : [];
-    if (members.length > 0 && encoded === undefined) {
-      for (const [name, member] of members) add(`${key}/${name}`, member.value);
-      return;
-    }
-    refuseInvisible(key, where);
-    const stored = encoded
-      ? { value_b64: storedValueOf(encoded.value) }
-      : { value: storedValueOf(value) ?? "null" };
-    entries.push(entryOfFields({ key, ...stored }, where));
+  const leaves = () => json.members.entries().flatMap(([name, { value }]) => leavesOf(name, value));
+  return {
+    [Symbol.iterator]: () => leaves().map(([key, value], at) => entryOf(key, value, `entry ${at + 1}`)),
   };
-  for (const [name, { value }] of json.members) add(name, value);
-  return entries;
+}
+
+function* leavesOf(key: string, value: Json): Generator<readonly [key: string, value: Json]> {
+  if (key.length > KEY_BYTES_MAX)
+    throw usageError(
+      `a name that begins with ${JSON.stringify(key.slice(0, 60))} exceeds ${KEY_BYTES_MAX} bytes`,
+    );
+  if (value.kind !== "object" || value.members.size === 0 || encodedIn(value)) yield [key, value];
+  else for (const [name, member] of value.members) yield* leavesOf(`${key}/${name}`, member.value);
+}
+
+/** This is how `kvcli watch --write` saves a value that is not text. */
+function encodedIn(value: Json): Json | undefined {
+  return value.kind === "object" && value.members.size === 1
+    ? value.members.get("value_b64")?.value
+    : undefined;
+}
+
+function entryOf(key: string, value: Json, where: string): FoundEntry {
+  refuseInvisible(key, where);
+  const encoded = encodedIn(value);
+  const stored = encoded ? { value_b64: storedValueOf(encoded) } : { value: storedValueOf(value) ?? "null" };
+  return entryOfFields({ key, ...stored }, where);
 }

@@ -45,7 +45,8 @@ export function jsonOfYaml(text: string): Json {
   if (error !== undefined)
     throw refusal(
       error.pos[0],
-      `${error.message}; check the indentation and quotes of this line and its neighbors`,
+      // After a colon, the parser quotes the input, which may be a secret.
+      `${error.message.split(": ")[0]}; check the indentation and quotes of this line and its neighbors`,
     );
   const [first, second] = documents.filter(({ contents }) => !isOmitted(contents));
   if (second !== undefined)

@@ -125,3 +125,32 @@ t.test("a change to one key does not read the others again", async (t) => {
   await world.run(100);
   await t.rejects(live[Symbol.asyncIterator]().next(), /client was closed/);
 });
+
+t.test("a lock in the prefix is no part of the value", async (t) => {
+  const { world } = threeNodes();
+  const client = world.client();
+  await world.resolve(client.put("a/job", "1"));
+  await world.resolve(client.lock("a/job"));
+  const live = await world.resolve(client.live({ prefix: "a/", format: "json", schema: asItIs }));
+  await world.resolve(client.lock("a/other"));
+  await world.run(100);
+  t.strictSame([live.value, live.error], [{ job: 1 }, undefined]);
+  client.close();
+});
+
+t.test("timers run while a backlog is validated", async (t) => {
+  const { world } = threeNodes();
+  const client = world.client();
+  const order: string[] = [];
+  const slow = (value: unknown) => {
+    world.stall(20);
+    order.push("state");
+    world.after(0, () => order.push("timer"));
+    return value;
+  };
+  await world.resolve(client.live({ key: "k", schema: slow }));
+  await world.resolve(Promise.all(["1", "2", "3", "4"].map((value) => client.put("k", value))));
+  await world.run(500);
+  t.equal(order.join(), Array(5).fill("state,timer").join());
+  client.close();
+});

@@ -55,9 +55,13 @@ export async function apply(run: Run): Promise<ExitCode> {
       );
     if (args.flag("dry-run")) return EXIT_CODES.negative;
     await confirmChange(run, `apply these changes${misfit === undefined ? "" : " in several transactions"}?`);
+    const tellStart = (before: Revisions): void => {
+      const undo = restoreCommandLine(run, { prefix: source.prefix }, before);
+      print(run, { note: `kvcli: if this is interrupted, repeat it, or revert it with: ${undo}\n` });
+    };
     const applied = await (misfit === undefined
       ? applyWhole(client, plan)
-      : withProgress(run, "written", (onKey) => applyInParts(client, plan, onKey))
+      : withProgress(run, "written", (onKey) => applyInParts(client, plan, tellStart, onKey))
     ).catch(explainUnknown);
     return showApplied(run, plan, applied);
   });
@@ -112,7 +116,8 @@ async function showPlan(run: Run, plan: Plan, isAtomic: boolean): Promise<void> 
     printResult(run, changeResult(run, change));
     await run.terminal.flushed();
   }
-  const { changes, kept, spared, source } = plan;
+  const { changes, kept, source } = plan;
+  const spared = plan.spared.length;
   const counts = countsOf(plan);
   const unchanged = source.values.size - counts.create - counts.change;
   const revision = `${formatRevisions(plan.seen)}:${plan.digest}`;
@@ -156,7 +161,8 @@ function changeResult({ args }: Run, change: Difference): Result {
   };
 }
 
-function showApplied(run: Run, plan: Plan, { before, written, overtaken }: Applied): ExitCode {
+async function showApplied(run: Run, plan: Plan, applied: Applied): Promise<ExitCode> {
+  const { before, written } = applied;
   const { prefix } = plan.source;
   const undo = restoreCommandLine(
     run,
@@ -172,6 +178,10 @@ function showApplied(run: Run, plan: Plan, { before, written, overtaken }: Appli
   });
   const what = written === undefined ? "this, and all other changes of these keys since the plan" : "this";
   print(run, { note: `kvcli: to undo ${what}: ${undo}\n` });
+  const overtaken = await applied.overtaken().catch((cause: Error) => {
+    const message = `the changes were applied, but the result was not verified: ${cause.message}; run the command again`;
+    throw new ProgramError(message, { reason: "unknown", code: "unverified", cause });
+  });
   const [first] = overtaken;
   if (first === undefined) return EXIT_CODES.done;
   const keys = `${showKey(first)}${overtaken.length === 1 ? "" : ` and ${overtaken.length - 1} more`}`;

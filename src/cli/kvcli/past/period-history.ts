@@ -26,8 +26,8 @@ export function periodHistory(run: Run): Promise<ExitCode> {
   const { args, terminal } = run;
   const isOneKey = args.has("key");
   const root = isOneKey ? keyOf(args, args.text("key")) : keyBoundOf(args, args.text("prefix"));
-  const since = timeOption(args, "since") ?? new Date(Date.now() - SINCE_MS);
   const untilMs = timeOption(args)?.getTime() ?? Number.POSITIVE_INFINITY;
+  const since = timeOption(args, "since") ?? new Date(Math.min(untilMs, Date.now()) - SINCE_MS);
   if (since.getTime() > untilMs) throw usageError("--since is later than --at: the period is empty");
   const wants = (key: Uint8Array): boolean => (isOneKey ? equalBytes(key, root) : hasPrefix(key, root));
   const period = { sinceMs: Math.max(2, since.getTime()), untilMs, wants };

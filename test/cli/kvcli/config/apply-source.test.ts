@@ -68,6 +68,9 @@ t.test("JSON is flattened, unless it is what kvd prints", async (t) => {
   t.strictSame(await readFile("c.json", page, { strip: "p/" }), { a: "1" });
   t.strictSame(await readFile("c.json", page, { strip: "" }), { "p/a": "1" });
   await t.rejects(readFile("c.json", page), /already begins with p\/: add --strip p\//);
+  t.strictSame(await readFile("c.json", '{"items":[{"key":"a","value":"1"}]}'), { a: "1" });
+  t.strictSame(await readFile("c.json", '{"items":[]}'), {});
+  t.strictSame(await readFile("c.json", '{"items":[{"id":1}]}'), { items: '[{"id":1}]' });
   t.strictSame(await readFile(".env", "A=1\n"), { A: "1" });
 });
 
@@ -90,6 +93,8 @@ t.test("a file that is ambiguous or explosive is refused with its cause", async 
     ["c.yaml", "a: {{ x }}\n", /put it in quotes/],
     ["c.yaml", "a: 1\n---\nb: 2\n", /^line 2: a second document/],
     ["c.yaml", "a:\n\tb: 1\n", /^line 2: Tabs/],
+    ["c.yaml", "password: >s3cret\n", /^(?!.*s3cret)line 1/],
+    ["c.json", '{"header":{"revision":5}}', /an export from etcd/],
     ["c.yaml", "- a\n", /not a map/],
     ["c.jsonl", '{"key":"a","value":"1","ttl_ms":1000}\n', /has a lease or a TTL/],
   ] as const)
@@ -126,4 +131,14 @@ t.test("a link that leaves the directory, or anything but a file, is refused", a
     await t.rejects(read(directory), cause);
   }
   await t.rejects(read(saved({ large: Buffer.alloc(2 ** 21) })), /the limit for a value/);
+});
+
+t.test("a relative source may be a link, but not to a hidden directory", async (t) => {
+  const [before, directory] = [process.cwd(), saved({ ".git/config": "secret", "v1/a": "1" })];
+  t.teardown(() => process.chdir(before));
+  process.chdir(directory);
+  symlinkSync(".git", "config");
+  symlinkSync("v1", "current");
+  await t.rejects(read("config/"), /is a link to .*\.git/);
+  t.strictSame([await read("current"), await read(".git")], [{ a: "1" }, { config: "secret" }]);
 });

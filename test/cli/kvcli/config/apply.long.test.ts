@@ -224,3 +224,26 @@ t.test("a plan is one transaction up to the limit, and beyond it only if parts a
     t.same(await stored(prefix), before, "the undo");
   }
 });
+
+t.test("a key that is created between two expiring ones stops the plan", async (t) => {
+  for (const name of ["a", "z"]) await client.put(`gap/${name}`, "", { ttlMs: 600_000 });
+  t.match(await applyAfter(() => force("gap/", { n: "1" }), "gap/", { m: "1" }), { status: 1 });
+  t.same(await stored("gap/"), { a: "", n: "1", z: "" });
+});
+
+t.test("a result that cannot be verified is still shown as applied, with its undo", async (t) => {
+  await force("late/", many(1500, "1"), "--in-parts");
+  t.teardown(restoreOverrides);
+  override(Client.prototype, "txn", (txn) => async (...args) => {
+    await client.put("elsewhere", "1");
+    const reply = await txn(...args);
+    await client.compact((await client.put("elsewhere", "2")).revision);
+    return reply;
+  });
+  const ended = await force("late/", { ...many(1500, "1"), k0: "2" });
+  t.match(ended, {
+    status: 4,
+    stdout: /applied/,
+    stderr: /to undo this.*were applied, but the result was not verified/s,
+  });
+});
