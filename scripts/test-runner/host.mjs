@@ -1,10 +1,11 @@
 // The program of a TestProcess: it runs each file that it is sent as one test of tap.
 import { writeSync } from "node:fs";
-import { register } from "node:module";
+import { registerHooks } from "node:module";
 import t from "tap";
 import "./exact-arrays.mjs";
+import { resolve } from "./tap-per-file.mjs";
 
-register("./tap-per-file.mjs", import.meta.url);
+registerHooks({ resolve });
 // The programs that tests start are minified bundles, so their coverage would say nothing.
 delete process.env.NODE_V8_COVERAGE;
 t.setTimeout(0);

@@ -49,10 +49,8 @@ export class UpdateQueue {
   join(key: Uint8Array, slowMs: number): Turn {
     const name = keyText(key);
     const waiters = this.#waiters.get(name) ?? new Set();
-    const waiter = { start: (): void => undefined, slowMs };
-    const started = new Promise<void>((resolve) => {
-      waiter.start = resolve;
-    });
+    const { promise: started, resolve: start } = Promise.withResolvers<void>();
+    const waiter = { start, slowMs };
     this.#waiters.set(name, waiters.add(waiter));
     if (waiters.size === 1) waiter.start();
     const end = (): void => this.#leave(name, waiter);

@@ -5,15 +5,12 @@ import { isBytes, misuse } from "./misuse.ts";
 
 const encoder = new TextEncoder();
 
-/** A lone surrogate cannot be encoded as UTF-8. */
-const HALF_CHARACTER = /\p{Cs}/u;
-
 /** Encodes text as UTF-8 and copies bytes, which the caller may then reuse. Throws `bad_request` for any other type. */
 export function bytesOf(bytes: Bytes | undefined): Uint8Array {
   if (isBytes(bytes)) return copyBytes(bytes);
   if (typeof bytes !== "string")
     throw misuse(`a key or value is ${kindOf(bytes)}; pass text or a Uint8Array`);
-  if (HALF_CHARACTER.test(bytes))
+  if (!bytes.isWellFormed())
     throw misuse("a key or value has an unpaired surrogate, which UTF-8 cannot encode; pass bytes instead");
   return encoder.encode(bytes);
 }

@@ -142,7 +142,7 @@ export class Directory {
    * have a new key yet.
    */
   get isClosed(): boolean {
-    return [...this.#nodes.values()].every(({ refusals }) => refusals >= REFUSALS_MIN);
+    return this.#nodes.values().every(({ refusals }) => refusals >= REFUSALS_MIN);
   }
 
   /** Stores the shard map from the reply to a map request. */

@@ -479,7 +479,7 @@ export class Links implements LinkHandler {
    * second alert opens a link. By then an overloaded node has sent its notice, and its clients are spared the handshakes.
    */
   #alertAnother(silent: KnownNode, nowMs: number): void {
-    const linked = [...this.#byLink.values()].find((node) => node !== silent && node.phase.kind === "up");
+    const linked = this.#byLink.values().find((node) => node !== silent && node.phase.kind === "up");
     // The response also shows whether the unresponsive node is still the leader.
     if (linked !== undefined) return this.probe(linked, nowMs);
     const other = this.#directory.nextToOpen(nowMs);

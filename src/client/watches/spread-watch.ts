@@ -93,7 +93,7 @@ export class SpreadWatch {
 
   /** Whether some of the requests of `first` are still pending. */
   get awaitsFirstPages(): boolean {
-    return [...this.#polls.values()].some(({ waitMs }) => waitMs === 0);
+    return this.#polls.values().some(({ waitMs }) => waitMs === 0);
   }
 
   /** Returns the first unreported revision for a key. */

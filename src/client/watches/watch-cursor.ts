@@ -30,11 +30,8 @@ const EVENT_ID = /^(\d{1,16})(?:\.(\d{1,6}))?$/;
 
 /** Formats a cursor. The watch must have started in all groups. */
 export function formatCursor({ marks, unfinished, isChosen }: Cursor): string {
-  const sections = new Map<string, Mark[]>();
-  for (const mark of marks.toSorted((left, right) => compareBytes(left.start, right.start))) {
-    const start = toHex(mark.start);
-    sections.set(start, [...(sections.get(start) ?? []), mark]);
-  }
+  const sorted = marks.toSorted((left, right) => compareBytes(left.start, right.start));
+  const sections = Map.groupBy(sorted, ({ start }) => toHex(start));
   const parts = [...sections].map(([start, parts]) => {
     return `${start}.${toHex(parts[0]?.scope?.prefix ?? EMPTY_BYTES)}${runsText(parts, parts[0]?.from ?? 0)}`;
   });

@@ -77,7 +77,7 @@ export function storesWrites({ disk }: Replica): boolean {
 /** A link between two running members works unless either end reports otherwise. */
 function linksOf({ members, reports }: ClusterFacts): ReadonlyMap<string, ReadonlySet<string>> {
   const reached = new Map(reports.map(({ name, reaches }) => [name, new Set([name, ...reaches])]));
-  const running = members.filter((name) => [...reached.values()].some((names) => names.has(name)));
+  const running = members.filter((name) => reached.values().some((names) => names.has(name)));
   const works = (from: string, to: string): boolean => reached.get(from)?.has(to) ?? true;
   return new Map(
     running.map((one) => [one, new Set(running.filter((other) => works(one, other) && works(other, one)))]),

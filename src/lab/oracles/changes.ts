@@ -91,7 +91,7 @@ export class Changes {
       const isFirst = this.#model.metaAt(at).timeMs === 0;
       if (senders.size === 0 && operation.kind === "principal-create" && isFirst) continue;
       demand(
-        [...senders.values()].some(({ payloads }) => payloads.some((sent) => equalBytes(sent, payload))),
+        senders.values().some(({ payloads }) => payloads.some((sent) => equalBytes(sent, payload))),
         "I3 every chosen command comes from a client",
         () =>
           `slot ${at} holds ${name}, which ${senders.size === 0 ? "no client sent" : "differs from what its client sent"}`,

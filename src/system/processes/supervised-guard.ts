@@ -20,10 +20,7 @@ export class SupervisedGuard {
 
   constructor(onReplaced: (signal: NodeJS.Signals) => void) {
     this.#onReplaced = onReplaced;
-    let onReady = (): void => undefined;
-    const ready = new Promise<void>((resolve) => {
-      onReady = resolve;
-    });
+    const { promise: ready, resolve: onReady } = Promise.withResolvers<void>();
     this.report = new Promise((onReport, onFailure) => this.#start({ onReady, onReport, onFailure }));
     this.ready = Promise.race([ready, this.report]);
   }

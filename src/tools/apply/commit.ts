@@ -119,7 +119,7 @@ function bareTransactionOf({
   seen,
 }: Plan): Required<Omit<TxnRequest, "else">> {
   // A later write has a higher revision than every key of the plan's state.
-  const revision = 1 + [...stored.values()].reduce((left, right) => Math.max(left, right), Number(seen));
+  const revision = 1 + stored.values().reduce((left, right) => Math.max(left, right), Number(seen));
   const skipped = spared.slice(0, Math.min(SKIPPED_KEYS_MAX, TXN_OPERATIONS_MAX - 1 - changes.length));
   const ends = [...skipped, prefixEnd(prefix)];
   const ranges = [prefix, ...skipped.map(keyAfter)].flatMap((start, at) => {

@@ -18,7 +18,7 @@ export interface RecordSource {
 }
 
 /** A lone surrogate cannot be encoded as UTF-8. */
-const text = z.string().refine((words) => !/\p{Cs}/u.test(words));
+const text = z.string().refine((words) => words.isWellFormed());
 const base64 = z.string().refine((signs) => isBase64(signs, "strict"));
 
 /** The fields that `export` writes. Others are refused rather than ignored. */

@@ -147,7 +147,7 @@ function differences(
   const membersBy = new Map<string, string[]>();
   for (const { name, status } of answered) {
     const value = pick(status);
-    if (value !== undefined) membersBy.set(value, [...(membersBy.get(value) ?? []), name]);
+    if (value !== undefined) membersBy.getOrInsert(value, []).push(name);
   }
   const values = [...membersBy].map(([value, members]) => `${value} at ${members.join(", ")}`);
   return values.length < 2 ? undefined : values.join("; ");

@@ -324,10 +324,10 @@ export function statusWarnings(answered: readonly Answered[]): readonly string[]
     ...certificateFindings(answered),
     ...obstacleFindings(answered),
   ];
-  const subjects = new Map<string, readonly string[]>();
+  const subjects = new Map<string, string[]>();
   for (const { subject, evidence, remedy } of all) {
     const text = `${evidence}: ${remedy}`;
-    subjects.set(text, [...(subjects.get(text) ?? []), subject]);
+    subjects.getOrInsert(text, []).push(subject);
   }
   return [...subjects].map(([text, names]) => `${names.join(", ")}: ${text}`);
 }

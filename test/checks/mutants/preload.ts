@@ -1,7 +1,8 @@
 // `MUTANT=NAME node --import ./build/test/checks/mutants/preload.js PROGRAM` runs a program with one rule broken.
-import { register } from "node:module";
+import { registerHooks } from "node:module";
+import { load } from "./replaceable-exports.ts";
 
-register("./replaceable-exports.js", import.meta.url);
+registerHooks({ load });
 const { MUTANTS } = await import("./catalogue.ts");
 for (const name of process.env["MUTANT"]?.split(",") ?? []) {
   const mutant = MUTANTS.find((one) => one.name === name);

@@ -1,4 +1,4 @@
-import type { LoadHook } from "node:module";
+import type { LoadHookSync } from "node:module";
 
 const SOURCES = new URL("../../../src/", import.meta.url).href;
 
@@ -6,8 +6,8 @@ const SOURCES = new URL("../../../src/", import.meta.url).href;
  * A module hook. Only a module itself can assign to a function that it exports, so each module of kvd gets a
  * table of setters for `override` to call.
  */
-export const load: LoadHook = async (url, context, next) => {
-  const loaded = await next(url, context);
+export const load: LoadHookSync = (url, context, next) => {
+  const loaded = next(url, context);
   if (!url.startsWith(SOURCES) || loaded.format !== "module") return loaded;
   const source = String(loaded.source);
   const functions = [...source.matchAll(/^export (?:async )?function\*? (\w+)/gm)];

@@ -66,7 +66,7 @@ function readFile(run: Run, source: Source): Promise<void> {
 /** An export has whole keys, and the same file could be meant to nest them. */
 function refuseDoubledPrefix({ prefix, values }: Source): void {
   const doubled = keyText(prefix).repeat(2);
-  if (values.size > 0 && [...values.keys()].every((name) => name.startsWith(doubled)))
+  if (values.size > 0 && values.keys().every((name) => name.startsWith(doubled)))
     throw usageError(
       `every name in the source already begins with ${showKey(prefix)}: add --strip ${showKey(prefix)}, or --strip '' to repeat the prefix`,
     );

@@ -54,7 +54,7 @@ async function* snapshotsOf(
   { watch, signal, onReady }: Follower,
 ): AsyncGenerator<Snapshot> {
   const lines = new WeakMap<Item, string>();
-  const cachedLineOf = (item: Item) => lines.get(item) ?? lines.set(item, lineOf(item, prefix)).get(item);
+  const cachedLineOf = (item: Item) => lines.getOrInsertComputed(item, () => lineOf(item, prefix));
   let timer: Timer | undefined;
   let isFirst = true;
   try {

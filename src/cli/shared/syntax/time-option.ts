@@ -20,7 +20,7 @@ const AGES = new WeakMap<Arguments, Map<string, string>>();
 export function timeText(args: Arguments, name: string): string | undefined {
   const text = args.optionalText(name);
   if (text !== undefined && apartMs(text, Date.now() + YEAR_MS) > 0)
-    AGES.set(args, (AGES.get(args) ?? new Map<string, string>()).set(name, text));
+    AGES.getOrInsert(args, new Map()).set(name, text);
   return text;
 }
 

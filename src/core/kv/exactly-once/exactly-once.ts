@@ -298,7 +298,7 @@ export class ExactlyOnce {
     if (older === undefined) this.#size++;
     else if (older !== row) {
       history.replaced ??= new Map();
-      history.replaced.set(sequence, (history.replaced.get(sequence) ?? new Set<ExecutedRow>()).add(older));
+      history.replaced.getOrInsert(sequence, new Set()).add(older);
     }
     if (older !== row) row.pending++;
     history.results.set(sequence, row);

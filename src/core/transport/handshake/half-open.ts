@@ -47,9 +47,7 @@ export class HalfOpenTable {
 
   /** Evicts the oldest entry of the owner with the most entries, so that a flood displaces only its own handshakes. */
   #evict(): void {
-    const [oldest] = [...this.#byOwner.values()].reduce((most, next) =>
-      next.size > most.size ? next : most,
-    );
+    const [oldest] = this.#byOwner.values().reduce((most, next) => (next.size > most.size ? next : most));
     if (oldest !== undefined) this.remove(oldest);
   }
 

@@ -359,9 +359,9 @@ export class Groups {
     );
     if (missing !== undefined && this.#context.clock.nowMs() >= this.#addsFromMs) return this.#add(missing);
     if (this.#leaving !== undefined) return this.#remove(this.#leaving.group, this.#leaving.below);
-    const dropped = [...this.#hosted.values()].find(
-      ({ group: { id } }) => id < map.nextGroup && groupOf(map, id) === undefined,
-    );
+    const dropped = this.#hosted
+      .values()
+      .find(({ group: { id } }) => id < map.nextGroup && groupOf(map, id) === undefined);
     if (dropped !== undefined) return this.#close(dropped);
     if (missing !== undefined) return;
     this.#followed = map.groups;

@@ -47,7 +47,7 @@ export class PinnedKeys {
   }
 
   has(key: Uint8Array): boolean {
-    return [...this.#pins.values()].some((pin) => equalBytes(pin.key, key));
+    return this.#pins.values().some((pin) => equalBytes(pin.key, key));
   }
 
   keyOf(node: NodeId): Uint8Array | undefined {

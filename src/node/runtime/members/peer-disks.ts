@@ -253,7 +253,7 @@ export class PeerDisks {
     witnesses.set(group, { group, promised, accepted, end });
     disk.isUnsaved = true;
     if (witnesses.size <= WITNESSED_GROUPS_MAX) return;
-    const oldest = [...witnesses.keys()].find((one) => one !== ROOT_GROUP);
+    const oldest = witnesses.keys().find((one) => one !== ROOT_GROUP);
     if (oldest !== undefined) witnesses.delete(oldest);
   }
 

@@ -58,7 +58,7 @@ export function byGeneration(listing: Listing): ReadonlyMap<string, Listing> {
   for (const [path, bytes] of listing) {
     const [generation = "", file = "", ...deeper] = path.split("/");
     if (!isGenerationName(generation) || !/^\.?\w[\w.-]*$/.test(file) || deeper.length > 0) continue;
-    generations.set(generation, (generations.get(generation) ?? new Map<string, number>()).set(file, bytes));
+    generations.getOrInsert(generation, new Map()).set(file, bytes);
   }
   return generations;
 }

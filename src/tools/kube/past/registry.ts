@@ -140,8 +140,7 @@ export async function goneOwnersOf(
 ): Promise<ReadonlySet<string>> {
   const gone = new Set<string>();
   if (references.length === 0) return gone;
-  const custom: Kind[] = [];
-  for await (const kind of customKinds(registry)) custom.push(kind);
+  const custom = await Array.fromAsync(customKinds(registry));
   for (const [uid, { group, kind, namespace, name }] of new Map(references.map((one) => [one.uid, one]))) {
     const found = [
       ...custom.filter(({ resource }) => resource.startsWith(`${group}/`)),

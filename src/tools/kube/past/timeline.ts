@@ -188,8 +188,8 @@ class Folding {
     const { what, kind = change.name.resource } = change;
     if (change.name.resource !== "pods") this.#link(change, cause);
     if (what === "changed" || what === "terminating") return;
-    const counts = cause.consequences.get(what) ?? new Map<string, number>();
-    cause.consequences.set(what, counts.set(kind, (counts.get(kind) ?? 0) + 1));
+    const counts = cause.consequences.getOrInsert(what, new Map());
+    counts.set(kind, (counts.get(kind) ?? 0) + 1);
   }
 
   /** Attribute the object's dependents to this entry, along with the contents of a restored namespace or CRD. */

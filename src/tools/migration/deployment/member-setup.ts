@@ -69,6 +69,6 @@ export function assumedFlags(flags: EtcdFlags, known: EtcdMember, other: EtcdMem
 
 /** Replaces a member's name in a path wherever it appears as a whole word. */
 export function renamed(path: string, from: string, to: string): string {
-  const escaped = from.replaceAll(/[^\w]/g, "\\$&");
+  const escaped = RegExp.escape(from);
   return path.replaceAll(new RegExp(`(?<![A-Za-z0-9])${escaped}(?![A-Za-z0-9])`, "g"), () => to);
 }

@@ -58,8 +58,7 @@ export function replayed(
   const requests = entries.flatMap(({ index, request }) => {
     const message = rawMessage(request);
     // A v2 store request has its method name in field 2, and uses the later fields differently.
-    const isHarmless =
-      message.parts.has(2) || [...message.parts.keys()].every((field) => HARMLESS.has(field));
+    const isHarmless = message.parts.has(2) || message.parts.keys().every((field) => HARMLESS.has(field));
     return isHarmless ? [] : { index, message };
   });
   if (requests.length === 0) return { rows: [], leases: before.leases };

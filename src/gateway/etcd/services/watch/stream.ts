@@ -297,7 +297,7 @@ export class WatchStream {
       }
     }
     // A watch that starts in the future would be resumed before its start.
-    if ([...this.#watches.values()].some(({ startRevision }) => startRevision > target + 1)) return;
+    if (this.#watches.values().some(({ startRevision }) => startRevision > target + 1)) return;
     if (!signal.aborted) yield { header: this.#header(target), watchId: NO_WATCH };
   }
 
