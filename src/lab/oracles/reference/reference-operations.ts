@@ -76,6 +76,7 @@ function resultOf(store: ReferenceStore, operation: Operation): Result {
     case "modify":
       return modify(store, operation);
     case "txn": {
+      compareAll(store, operation);
       const answer = txn(store, new ReferenceStore(store), operation);
       return { ...answer, revision: store.revision };
     }
@@ -225,15 +226,23 @@ function modify(store: ReferenceStore, operation: OperationOf<"modify">): Result
   };
 }
 
+/** As in etcd, all comparisons on the chosen path come first. So one that is refused takes precedence over a step's error. */
+function compareAll(store: ReferenceStore, choice: Choice): void {
+  for (const step of succeeds(store, choice) ? choice.steps : choice.otherwise)
+    if (step.kind === "txn") compareAll(store, step);
+}
+
+function succeeds(store: ReferenceStore, { compares }: Choice): boolean {
+  return compares.every((compare) => comparedBy(store, compare).every((record) => isSo(compare, record)));
+}
+
 /** Comparisons read `before` at every nesting level. No generated transaction modifies a key twice. */
 function txn(
   store: ReferenceStore,
   before: ReferenceStore,
   choice: Choice,
 ): Extract<StepAnswer, { kind: "txn" }> {
-  const succeeded = choice.compares.every((compare) =>
-    comparedBy(before, compare).every((record) => isSo(compare, record)),
-  );
+  const succeeded = succeeds(before, choice);
   const answers = (succeeded ? choice.steps : choice.otherwise).map((step) =>
     stepAnswer(store, before, step),
   );

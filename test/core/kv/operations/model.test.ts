@@ -1,5 +1,6 @@
 import { deepStrictEqual } from "node:assert/strict";
 import t from "tap";
+import { txnOperation } from "../../../../src/client/arguments/txn.ts";
 import type { Slot } from "../../../../src/core/base/ids.ts";
 import { ROLES } from "../../../../src/core/kv/access/principal.ts";
 import type {
@@ -282,3 +283,16 @@ function contentOfModel(model: Model) {
 function sorted<Key, Content>(map: ReadonlyMap<Key, Content>) {
   return [...map].sort(([left], [right]) => (left < right ? -1 : 1));
 }
+
+t.test("the model, like the machine, refuses a nested compare before an earlier step fails", async (t) => {
+  const nested = { if: [{ key: "text", value: 1, is: ">" }], do: [{ get: "text" }] } as const;
+  const failing = txnOperation({ do: [{ put: "absent", keepValue: true }, { txn: nested }] });
+  const operations = [txnOperation({ do: [{ put: "text", value: "x" }] }), failing];
+  const commands = operations.map((made, at) => command(made, { sequence: at + 1 }));
+  const [model, bench] = [new Model(), new Bench()];
+  model.apply(bench.slot as Slot, batch(0, ...commands));
+  t.match(bench.apply(0, ...commands).outcomes[1], { failure: { code: "bad_value" } });
+  t.match(model.executionOf(executionKey(commands[0]?.identity.client as Uint8Array, 2)), {
+    outcome: { code: "bad_value" },
+  });
+});
