@@ -103,7 +103,7 @@ for (const prefix of ["app/", "users/"]) {
             .replace(/\b(?:30m|14:05)\b/, before),
         );
 
-      const [summary, diff, history, watch, get, ...unknown] = commandsUnder("Find what changed");
+      const [summary, diff, history, changes, get, ...unknown] = commandsUnder("Find what changed");
       t.strictSame(unknown, [], "the test knows every command of the page");
       const found = await follow(summary);
       const [, first = ""] = /^10000 +deleted +deploy +(\S+)/m.exec(found.stdout) ?? [];
@@ -112,8 +112,8 @@ for (const prefix of ["app/", "users/"]) {
         stdout: /^deleted \S+7\/7 .*by=deploy\n {2}- /,
       });
       t.match(await follow(history), { stdout: /^delete .*by=deploy {2}previous=./ });
-      t.match(await follow(`${watch} --once`.replace("app/", "app/7/7")), {
-        stdout: /^delete .*by=deploy\n/,
+      t.match(await follow(changes?.replace("app/", "app/7/7")), {
+        stdout: /^delete .*by=deploy {2}previous=./m,
       });
       t.match(await follow(get), { status: 0 });
 

@@ -53,6 +53,16 @@ script(
 );
 
 script(
+  "a reader that leaves early neither stops a change nor hides drift",
+  `seq 3000 | sed 's/.*/K&=old/' >c.env
+  kvcli apply --prefix app/ c.env --in-parts --dry-run | head -1; echo \${PIPESTATUS[0]}
+  kvcli apply --prefix app/ c.env --in-parts --yes | head -1; kvcli count app/
+  before=$(kvcli put app/K1 old -o json | jq .revision); kvcli del --prefix app/ --yes -q
+  kvcli restore --prefix app/ --rev $before --yes | true; kvcli count app/`,
+  "create app/K1\n1\ncreate app/K1\n3000\n3000\n",
+);
+
+script(
   "recipe: the second worker starts when the first has ended",
   `program worker 'echo $$ >pid; echo $WHO >>seen; exec sleep 60'
   export WHO=first; ${worker} &

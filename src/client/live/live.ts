@@ -1,14 +1,16 @@
 // A live value follows the states of a watch with `now`, and validates each one. It skips none, even when it is behind: the
 // last good value is then the same in every process.
 
+import { copyBytes } from "../../core/base/bytes.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
 import type { Clock, Timers } from "../../core/base/seams.ts";
+import { utf8Text } from "../../core/base/text/utf8.ts";
 import { pause } from "../../core/calls/pause.ts";
 import { shownKey } from "../../core/kv/key-text.ts";
 import { bytesOf } from "../arguments/key-bytes.ts";
 import { misuse, type Names, shown, validateOptions } from "../arguments/misuse.ts";
 import type { Bytes } from "../options.ts";
-import { json, text } from "../text.ts";
+import { json } from "../text.ts";
 import type { CurrentWatch } from "../watches/current-watch.ts";
 import { type Item, type State, statesOf } from "../watches/states.ts";
 import type { Watches } from "../watches/watches.ts";
@@ -22,11 +24,11 @@ export interface LiveOptions<Value> {
   /** The schema gets an object with the keys of this prefix, nested at each `/`. */
   readonly prefix?: Bytes;
   readonly schema: Schema<Value>;
-  /** How each value is read; by default `json` for a key, and `text` for a prefix. */
+  /** How each value is read; by default `json` for a key, and `text` for a prefix. What is not UTF-8 stays a Uint8Array. */
   readonly format?: "json" | "text";
   /** If no quorum responds in time, starts with what one node has. `isCurrent` is then false. */
   readonly allowStale?: boolean;
-  /** Called for an invalid change, an outage, and an error that ends the updates. By default, the process emits a warning. */
+  /** Called for an invalid change, an outage, and an error that ends the updates. It must not throw. By default, the process emits a warning. */
   readonly onError?: (error: KvdError) => void;
   /** How long to wait for the cluster at the start. */
   readonly timeoutMs?: number;
@@ -215,7 +217,8 @@ function stateParser<Value>(options: LiveOptions<Value>): (state: State) => Prom
   const name = bytesOf(key ?? prefix);
   if (key === undefined) refuseOpenPrefix(name);
   const parse = parserOf(options.schema);
-  const read = (item: Item | undefined): unknown => (format === "json" ? json(item) : text(item));
+  const read = (item: Item | undefined): unknown =>
+    format === "json" ? json(item) : item && (utf8Text(item.value) ?? copyBytes(item.value));
   return async ({ items, revision }) => {
     try {
       return await parse(

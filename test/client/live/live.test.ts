@@ -62,11 +62,13 @@ t.test("a key is JSON, a prefix is nested text, and no name is special", async (
     '{"__proto__":{"x":1.1},"toString":2}',
   );
   t.notOk("x" in {});
+  await ended(client.put("b/der", Uint8Array.of(255)));
+  t.strictSame(await read({ prefix: "b/" }), { der: Uint8Array.of(255) });
   await t.rejects(read({ prefix: "q/" }), /a is both a key and a folder/);
   await t.rejects(read({ prefix: "q" }), /end it with a separator/);
   await t.rejects(read({}), /either a key or a prefix/);
   await t.rejects(read({ key: "k", schema: {} }), /expected a Standard Schema/);
-  await t.rejects(read({ key: "k", schema: async () => Promise.reject(new Error("no")) }), /revision 1: no$/);
+  await t.rejects(read({ key: "k", schema: async () => Promise.reject(new Error("no")) }), /revision 2: no$/);
 });
 
 t.test("a loop gets each value whole, is not woken by an equal one, and ends on close", async (t) => {

@@ -27,7 +27,8 @@ export const historyCommand: Command = {
   data: ["key"],
   describe: "list who changed a key or prefix, and when",
   details:
-    "A key's retained changes are listed newest first. With --prefix or --since, the changes are listed oldest first, and a backup supplies those that the cluster no longer has.",
+    "A key's retained changes are listed newest first. With --prefix or --since, the changes are listed oldest first, " +
+    "and a backup supplies those that the cluster no longer has; --limit, --before, --decode and the consistency options do not apply.",
   positionals: { key: { type: "string", describe: "the key" } },
   options: {
     ...KEY_OPTIONS,

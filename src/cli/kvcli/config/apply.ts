@@ -133,7 +133,7 @@ async function showPlan(run: Run, plan: Plan, isAtomic: boolean): Promise<void> 
     ],
     value: isDry ? `${revision}\n` : "",
   });
-  if (isDry && changes.length > 0)
+  if (isDry && changes.length > 0 && (isAtomic || run.args.flag("in-parts")))
     printForPeople(run, {
       note: `kvcli: to apply exactly this plan, replace --dry-run with --if-rev ${revision}\n`,
     });

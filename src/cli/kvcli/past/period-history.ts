@@ -33,10 +33,12 @@ export function periodHistory(run: Run): Promise<ExitCode> {
   const period = { sinceMs: Math.max(2, since.getTime()), untilMs, wants };
   return withPrefixClient(run, async (client) => {
     let [count, reason] = [0, "the history is compacted"];
-    const gaps = await runJob(run, "nothing was changed", (job, clearProgress) => {
+    const gaps = await runJob(run, "nothing was changed", async (job, clearProgress) => {
       const keys = { ...job, client, root };
+      // A wrong path must not go unnoticed until the day when the backup is needed.
+      const named = args.has("from") ? await backupOf(run, keys, period.sinceMs) : undefined;
       const openBackup = async (): Promise<DirectoryBackup | undefined> => {
-        const found = await backupOf(run, keys, period.sinceMs);
+        const found = named ?? (await backupOf(run, keys, period.sinceMs));
         reason += `, and ${typeof found === "string" ? found : `the backup in ${found.path} lacks them`}`;
         return typeof found === "string" ? undefined : found;
       };

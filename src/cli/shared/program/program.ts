@@ -178,6 +178,9 @@ class Parsed implements Call {
 
 async function runHandler(verb: CommandHandler, run: Run): Promise<ExitCode> {
   refuseUnknownFormat(run);
+  // The output of these runs only accompanies their work. After `| head`, exit code 0 must still mean that it was done.
+  if (["yes", "dry-run", "write"].some((name) => run.args.has(name)))
+    run.terminal.whenOutputLost((status) => status === EXIT_CODES.done || process.exit(status));
   const result = await verb(run);
   if (typeof result === "number") return result;
   printResult(run, result);

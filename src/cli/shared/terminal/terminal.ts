@@ -120,7 +120,8 @@ export function processTerminal(program: string, { mayBlock = true } = {}): Term
     out: (data) => void process.stdout.write(data),
     err: (text) => void process.stderr.write(text),
     flushed: async () => {
-      if (process.stdout.writableNeedDrain) await once(process.stdout, "drain");
+      if (!isOutputLost && process.stdout.writableNeedDrain)
+        await once(process.stdout, "drain").catch(() => undefined);
     },
     input: inputPieces,
     isInputNull,
