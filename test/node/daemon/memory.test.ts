@@ -44,16 +44,16 @@ function youngMiB(startSteps: number): number {
     memory.holdYoungGeneration();
     for (let at = 0; at < ${startSteps}; at++) step(at);
     memory.paceCollections();
-    let peak = 0;
+    const sizes = [];
     for (let at = 0; at < 1_500_000; at++) {
       step(at);
       if (at % 5000 > 0) continue;
       await setImmediate();
       const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
-      // The empty half shows the capacity. V8 lets the other overflow while a full collection is pending.
-      peak = Math.max(peak, young.space_size - young.space_used_size - young.space_available_size);
+      sizes.push(young.space_used_size + young.space_available_size);
     }
-    console.log(Math.round(peak / 2 ** 20));`;
+    // V8 lets the space overflow while a full collection is pending, so the peak is not its capacity.
+    console.log(Math.round(sizes.sort((left, right) => left - right)[sizes.length >> 1] / 2 ** 20));`;
   return Number(execFileSync(process.execPath, ["--input-type=module", "--eval", script]));
 }
 
