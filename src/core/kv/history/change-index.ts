@@ -6,11 +6,12 @@
  */
 
 import type { Bound } from "../../base/bounds.ts";
-import { equalBytes } from "../../base/bytes.ts";
+import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
+import { EVENT_ROW_BYTES_MAX } from "../../base/limits.ts";
 import { keyText } from "../key-text.ts";
 import type { AppliedState, EventRow } from "../state.ts";
 import type { ChangeRecord } from "./change-record.ts";
-import { findEvent } from "./event-layout.ts";
+import { EMPTY_ROW_BYTES, findEvent } from "./event-layout.ts";
 import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
 
 /** The cost of finding a row by its revision, in changes scanned. */
@@ -20,6 +21,8 @@ const PEEK_COST = 2;
 /** Approximate memory overheads. An entry also takes the length of its key. */
 const SCAN_BYTES = 400;
 const ENTRY_BYTES = 80;
+/** A longer row has only one change. */
+const COPY_BYTES_MAX = EMPTY_ROW_BYTES + EVENT_ROW_BYTES_MAX;
 
 type Rows = Pick<AppliedState, "eventRows" | "peekEventRow">;
 type RowPlace = Pick<EventRow, "revision" | "part">;
@@ -36,6 +39,19 @@ interface Scan {
   bytes: number;
 }
 
+/** The row that was last read for a revision. Its memory is reused, or keys in random order would each cost an allocation. */
+class RowCopy {
+  readonly #memory = new Uint8Array(COPY_BYTES_MAX);
+  body = EMPTY_BYTES;
+  revision = 0;
+
+  set(revision: number, body: Uint8Array): void {
+    this.#memory.set(body);
+    this.body = this.#memory.subarray(0, body.length);
+    this.revision = revision;
+  }
+}
+
 /** Finds changes by key and revision. The caller decides whether they are compacted. */
 export class ChangeIndex {
   readonly #state: Rows;
@@ -44,6 +60,11 @@ export class ChangeIndex {
   readonly #scans = new Map<number, Scan>();
   /** The sum of their `bytes`. */
   #bytes = 0;
+  /**
+   * Newest first. Keys that were written together are often read together, and a list needs two rows for each key: that
+   * of its next change, and that of its record.
+   */
+  readonly #copies: [RowCopy, RowCopy] = [new RowCopy(), new RowCopy()];
 
   constructor(state: Rows, bytesMax: Bound) {
     this.#state = state;
@@ -52,6 +73,12 @@ export class ChangeIndex {
 
   /** The key's change at this revision, if there is one. */
   at(key: Uint8Array, revision: number, budget?: WorkBudget): ChangeRecord | undefined {
+    const copy = this.#copies.find((one) => one.revision === revision);
+    const near = copy && findEvent(copy.body, key, revision);
+    if (near?.revision === revision) {
+      budget?.spend(1);
+      return near;
+    }
     // Most revisions have one row, and need no index.
     const found =
       (this.#scans.has(revision) ? undefined : this.#read(key, revision, { revision, part: 0 }, budget)) ??
@@ -107,6 +134,10 @@ export class ChangeIndex {
     const body = this.#state.peekEventRow?.(place.revision, place.part);
     const found = body && findEvent(body, key, from);
     budget?.spend(PEEK_COST + (body?.length ?? 0) / BYTES_PER_WORK);
+    if (body !== undefined && body.length <= COPY_BYTES_MAX && found?.revision === from) {
+      if (this.#copies[0].revision !== from) this.#copies.reverse();
+      this.#copies[0].set(from, body);
+    }
     return found && isFirst(found, from) ? found : undefined;
   }
 

@@ -89,3 +89,19 @@ t.test("only the scans up to a revision are dropped", async (t) => {
   index.dropUpTo(1);
   t.same(found(0), [undefined, 2]);
 });
+
+t.test("neighboring keys share the reads of their two rows, whose memory is only lent", async (t) => {
+  const keys = ["a", "b", "c"].map(text);
+  const changesAt = (revision: number) =>
+    keys.map((key) => ({ key, revision, record: undefined, previousRevision: revision - 1 }));
+  const lent: Uint8Array[] = [];
+  const peekEventRow = (revision: number) => {
+    lent.at(-1)?.fill(0);
+    lent.push(encodeEvents(changesAt(revision)).subarray(ROW_HEADER_BYTES));
+    return lent.at(-1);
+  };
+  const index = new ChangeIndex({ eventRows: () => [], peekEventRow }, new Bound(1e9));
+  for (const [at, key] of keys.entries())
+    for (const revision of [2, 1]) t.same(index.at(key, revision), changesAt(revision)[at]);
+  t.equal(lent.length, 2);
+});
