@@ -1,14 +1,20 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import type { Client } from "../../client/client.ts";
 import type { FencedOptions, PutOptions } from "../../client/options.ts";
-import { equalBytes } from "../../core/base/bytes.ts";
+import { compareBytes, equalBytes, keyAfter } from "../../core/base/bytes.ts";
 import { hasCode, KvdError } from "../../core/base/errors.ts";
 import { afterWrites, hinted, ProgramError } from "../../core/base/program-error.ts";
+import { keyText } from "../../core/kv/key-text.ts";
 import { type Entries, type FoundEntry, type ImportEntry, located, type Warn } from "./entry.ts";
 
 /** Outstanding puts: enough to fill the leader's batches, with bounded memory. */
 const IN_FLIGHT_MAX = 64;
 const IN_FLIGHT_BYTES_MAX = 8 * 1024 * 1024;
+/** A batch is one revision. `etcdctl make-mirror` copies that as one transaction, which may have 128 operations. */
+const BATCH_KEYS = 128;
+/** The batches of a round are sent together. The last entry may exceed the byte limit, and still fits a transaction. */
+const ROUND_KEYS_MAX = 8 * BATCH_KEYS;
+const ROUND_BYTES_MAX = 2 * 1024 * 1024;
 /** A pass that does not write remembers this many keys, at about 150 bytes each, to detect duplicates. */
 const REMEMBERED_KEYS_MAX = 1_000_000;
 
@@ -42,11 +48,11 @@ interface KeyContent {
   readonly expires: boolean;
 }
 
-type ImportClient = Pick<Client, "get" | "put">;
+type ImportClient = Pick<Client, "get" | "put" | "range" | "txn">;
 
 /**
- * Writes entries with concurrent, independent puts. The puts overlap, so they cannot stop exactly at a conflict: a first
- * pass looks for one. Leased keys are skipped: their lease belongs to the source cluster.
+ * Writes new keys in batches, and other entries with concurrent, independent puts. The puts overlap, so they cannot stop
+ * exactly at a conflict: a first pass looks for one. Leased keys are skipped: their lease belongs to the source cluster.
  */
 export async function importEntries(
   client: ImportClient,
@@ -87,9 +93,8 @@ class Importer {
   /** Rejects with the first error, once no request is outstanding. */
   async run(entries: Entries): Promise<Tally> {
     try {
-      for await (const found of entries()) {
-        this.#options.onEntry(found, this.#pass);
-        await this.#add(found);
+      for await (const round of this.#roundsOf(entries)) {
+        await this.#addAll(round);
         if (this.#failed !== undefined) break;
       }
     } catch (error) {
@@ -100,14 +105,75 @@ class Importer {
     return { put: this.#put, kept: this.#kept, leased: this.#leased };
   }
 
-  /** Starts on an entry once the concurrency limit allows. */
-  async #add(found: FoundEntry): Promise<void> {
-    const { entry } = found;
-    const [key, value, { leaseId }] = entry;
-    if (leaseId !== undefined) {
-      this.#leased++;
-      return;
+  async *#roundsOf(entries: Entries): AsyncGenerator<readonly FoundEntry[]> {
+    let round: FoundEntry[] = [];
+    let bytes = 0;
+    for await (const found of entries()) {
+      this.#options.onEntry(found, this.#pass);
+      const [key, value, { leaseId }] = found.entry;
+      if (leaseId !== undefined) {
+        this.#leased++;
+        continue;
+      }
+      round.push(found);
+      bytes += key.length + value.length;
+      if (round.length < ROUND_KEYS_MAX && bytes < ROUND_BYTES_MAX) continue;
+      yield round;
+      [round, bytes] = [[], 0];
     }
+    yield round;
+  }
+
+  async #addAll(round: readonly FoundEntry[]): Promise<void> {
+    // The entries for one key must keep their order.
+    const names = new Set(round.map(({ entry: [key] }) => keyText(key)));
+    const mayBatch =
+      this.#pass !== "dry run" && names.size === round.length && names.isDisjointFrom(this.#last);
+    const batches = Array.from({ length: Math.ceil(round.length / BATCH_KEYS) }, (_, index) =>
+      round.slice(index * BATCH_KEYS, (index + 1) * BATCH_KEYS),
+    );
+    const areNew = await Promise.all(
+      batches.map((batch) => mayBatch && batch.length === BATCH_KEYS && this.#takeIfNew(batch)),
+    );
+    for (const [index, batch] of batches.entries())
+      if (areNew[index] && this.#pass === "write") this.#put += batch.length;
+      else for (const found of batch) await this.#add(found, areNew[index] === true);
+  }
+
+  /** Checks or writes new keys with one request. If it is refused, the single requests show which entry is the cause. */
+  async #takeIfNew(batch: readonly FoundEntry[]): Promise<boolean> {
+    const entries = batch.map(({ entry }) => entry);
+    try {
+      return await (this.#pass === "write" ? this.#createAll(entries) : this.#areAbsent(entries));
+    } catch (error) {
+      const isRefused =
+        error instanceof KvdError && error.failure.outcome === "not_applied" && !error.failure.retryable;
+      if (!isRefused) this.#fail(error, batch[0] as FoundEntry);
+      return false;
+    }
+  }
+
+  /** Writes nothing and returns false if a key exists. */
+  async #createAll(entries: readonly ImportEntry[]): Promise<boolean> {
+    const request = {
+      if: entries.map(([key]) => ({ key, exists: false })),
+      do: entries.map(([put, value, lifetime]) => ({ put, value, ...lifetime })),
+    };
+    return (await this.#client.txn(request, this.#options.change)).succeeded;
+  }
+
+  /** Also returns false if another key lies between them. */
+  async #areAbsent(entries: readonly ImportEntry[]): Promise<boolean> {
+    const keys = entries.map(([key]) => key).sort(compareBytes);
+    const [start, end] = [keys[0] as Uint8Array, keyAfter(keys.at(-1) as Uint8Array)];
+    const { items, more } = await this.#client.range({ start, end, limit: 1, keysOnly: true });
+    return items.length === 0 && !more;
+  }
+
+  /** Starts on an entry once the concurrency limit allows. */
+  async #add(found: FoundEntry, isAbsent: boolean): Promise<void> {
+    const { entry } = found;
+    const [key, value] = entry;
     const bytes = key.length + value.length;
     while (
       this.#waiting.size >= IN_FLIGHT_MAX ||
@@ -116,12 +182,10 @@ class Importer {
       await Promise.race(this.#waiting);
     if (this.#failed !== undefined) return;
     this.#bytes += bytes;
-    const name = Buffer.from(key).toString("latin1");
-    const work = this.#takeAfter(this.#last.get(name), entry)
-      .catch((error: unknown) => {
-        this.#isInDoubt ||= error instanceof KvdError && error.failure.outcome === "unknown";
-        this.#failed ??= { error: located(error, found) };
-      })
+    const name = keyText(key);
+    const work = Promise.resolve(this.#last.get(name))
+      .then(() => this.#take(entry, isAbsent))
+      .catch((error: unknown) => this.#fail(error, found))
       .finally(() => {
         this.#waiting.delete(work);
         if (this.#last.get(name) === work) this.#last.delete(name);
@@ -131,9 +195,9 @@ class Importer {
     this.#last.set(name, work);
   }
 
-  async #takeAfter(before: Promise<void> | undefined, entry: ImportEntry): Promise<void> {
-    await before;
-    await this.#take(entry);
+  #fail(error: unknown, found: FoundEntry): void {
+    this.#isInDoubt ||= error instanceof KvdError && error.failure.outcome === "unknown";
+    this.#failed ??= { error: located(error, found) };
   }
 
   /** Adds to an error that other entries were written. */
@@ -143,9 +207,11 @@ class Importer {
     return this.#isInDoubt ? afterWrites(error, "some keys may have been put", {}) : error;
   }
 
-  async #take(entry: ImportEntry): Promise<void> {
+  async #take(entry: ImportEntry, isAbsent: boolean): Promise<void> {
     if (this.#pass === "dry run") await this.#probe(entry);
-    const isPut = await (this.#options.mode === "overwrite" ? this.#replace(entry) : this.#create(entry));
+    const isPut = await (this.#options.mode === "overwrite"
+      ? this.#replace(entry)
+      : this.#create(entry, isAbsent));
     if (isPut) this.#put++;
     else this.#kept++;
   }
@@ -164,7 +230,7 @@ class Importer {
   }
 
   /** Returns false if the key exists. */
-  async #create(entry: ImportEntry): Promise<boolean> {
+  async #create(entry: ImportEntry, isAbsent: boolean): Promise<boolean> {
     const [key, value, lifetime] = entry;
     const isSame = this.#options.mode === "same";
     if (this.#pass === "write") {
@@ -173,7 +239,7 @@ class Importer {
       return false;
     }
     const earlier = this.#pretended.get(digestOf(key));
-    const held = earlier ?? (await this.#heldAt(key));
+    const held = earlier ?? (isAbsent ? undefined : await this.#heldAt(key));
     if (held === undefined) this.#remember(entry);
     else if (isSame) demandSame(entry, held, earlier !== undefined);
     return held === undefined;
@@ -227,5 +293,5 @@ function demandSame(
 }
 
 function digestOf(bytes: Uint8Array): string {
-  return createHash("sha256").update(bytes).digest().toString("latin1", 0, 12);
+  return hash("sha256", bytes, "buffer").toString("latin1", 0, 12);
 }

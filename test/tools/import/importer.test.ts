@@ -5,8 +5,9 @@ import type { ImportEntry } from "../../../src/tools/import/entry.ts";
 import { type ImportMode, importEntries } from "../../../src/tools/import/importer.ts";
 
 const ANSWERED = { revision: 1, servedBy: "n1" };
+const UNSUPPORTED = new KvdError(failure("forbidden", "not_applied", "only single keys are allowed"));
 
-/** A store that answers a little later, and remembers how many requests waited at most. */
+/** A store that refuses batches, answers a little later, and remembers how many requests waited at most. */
 class FakeStore {
   readonly values = new Map<string, Buffer>();
   readonly lifetimes = new Map<string, number | undefined>();
@@ -27,6 +28,9 @@ class FakeStore {
       stalenessMs: undefined,
     };
   };
+
+  readonly range = () => Promise.reject(UNSUPPORTED);
+  readonly txn = () => Promise.reject(UNSUPPORTED);
 
   readonly put = async (
     key: Uint8Array | string,
@@ -56,7 +60,7 @@ const entry = (key: string, value: string, lifetime: ImportEntry[2] = {}): Impor
 ];
 
 async function imported(
-  store: Pick<FakeStore, "get" | "put">,
+  store: Pick<FakeStore, "get" | "put" | "range" | "txn">,
   entries: readonly ImportEntry[],
   mode: ImportMode,
   isDryRun = false,
@@ -108,9 +112,8 @@ t.test("overwriting skips an equal key, unless its lifetime would change", async
 });
 
 t.test("overwriting needs no permission to read", async (t) => {
-  const { put } = new FakeStore();
   const get = () => Promise.reject(new KvdError(failure("forbidden", "not_applied", "no read permission")));
-  t.match(await imported({ get, put }, [entry("a", "1")], "overwrite"), { put: 1 });
+  t.match(await imported({ ...new FakeStore(), get }, [entry("a", "1")], "overwrite"), { put: 1 });
 });
 
 t.test("the last line for a key wins, whatever its size", async (t) => {
@@ -144,4 +147,15 @@ t.test("many puts wait at a time, and never more than a bound; a failure names i
     message: /^line 78: k77: time is up; run the import again to continue; \d+ keys were put$/,
     reason: "unknown",
   });
+});
+
+t.test("a batch with an unknown outcome is not repeated", async (t) => {
+  const store = new FakeStore();
+  const txn = () => Promise.reject(new KvdError(failure("timeout", "unknown", "time is up"), "id"));
+  const many = Array.from({ length: 300 }, (_, at) => entry(`k${at}`, "v"));
+  await t.rejects(imported({ ...store, txn }, many, "same"), {
+    message: /^line 1: k0: time is up; .*some keys may have been put$/,
+    reason: "unknown",
+  });
+  t.equal(store.values.size, 0);
 });

@@ -83,3 +83,35 @@ t.test("the options that an error names settle it", async (t) => {
   t.match(await cluster.kvcli("get", "URL"), { stdout: "$HOST" });
   t.match(await cluster.kvcli("get", "held"), { status: 1 });
 });
+
+const linesOf = (prefix: string, length: number, more = {}) =>
+  Array.from(
+    { length },
+    (_, at) => `${JSON.stringify({ key: `${prefix}${1000 + at}`, value: "v", ...more })}\n`,
+  );
+
+t.test("new keys are written in batches, with their TTLs", async (t) => {
+  const lines = linesOf("batch/", 300, { ttl_ms: 3_600_000 }).join("");
+  t.match(await fromStdin(lines), { status: 0, stdout: /^300 keys put, 0 unchanged/ });
+  const { stdout } = await cluster.kvcli("range", "--prefix", "batch/", "-o", "jsonl");
+  t.equal(new Set(stdout.match(/"create_revision":\d+/g)).size, 2 + (300 - 2 * 128));
+  t.equal(stdout.match(/"ttl_ms":\d+/g)?.length, 300);
+  t.match(await fromStdin(lines), { status: 0, stdout: /^0 keys put, 300 unchanged/ });
+});
+
+t.test("a conflict within a batch is treated like any other", async (t) => {
+  const lines = linesOf("clash/", 256);
+  const other = '{"key":"clash/1005","value":"other"}\n';
+  t.match(await fromStdin(lines.with(100, other).join("")), {
+    status: 1,
+    stderr: /line 101: .* is repeated/,
+  });
+  await cluster.kvcli("put", "clash/1255", "old");
+  t.match(await fromStdin(lines.join("")), { status: 1, stderr: /line 256: .* already exists/ });
+  t.equal((await cluster.kvcli("count", "clash/")).stdout, "1\n");
+  t.match(await fromStdin(lines.with(100, other).join(""), "--if-absent"), {
+    stdout: /^254 keys put, 2 unchanged/,
+  });
+  t.match(await cluster.kvcli("get", "clash/1005"), { stdout: /^v\n?$/ });
+  t.match(await cluster.kvcli("get", "clash/1255"), { stdout: /^old\n?$/ });
+});
