@@ -56,16 +56,15 @@ export async function* rangePages(
   const { start, end } = intervalOf(options);
   const { prefix: _, ...others } = options;
   const whole = { ...others, start, ...(end && { end }) };
-  for (let page = await rangePage(caller, whole); ;) {
-    yield page;
-    const last = page.items.at(-1);
-    if (!page.more || last === undefined) return;
-    page = await rangePage(caller, {
-      ...whole,
-      start: keyAfter(last.key),
-      ...(page.pins && { pins: page.pins }),
-    });
-  }
+  let rest: RangeOptions | undefined = whole;
+  // A local variable of the generator would keep each page alive until the next has arrived.
+  const read = async (part: RangeOptions): Promise<RangePage> => {
+    const page = await rangePage(caller, part);
+    const last = page.more ? page.items.at(-1) : undefined;
+    rest = last && { ...whole, start: keyAfter(last.key), ...(page.pins && { pins: page.pins }) };
+    return page;
+  };
+  while (rest !== undefined) yield await read(rest);
 }
 
 export async function* itemsOf(pages: AsyncIterable<RangePage>): AsyncGenerator<RangeItem, void, undefined> {

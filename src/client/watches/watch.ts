@@ -1,3 +1,4 @@
+import { present } from "../../core/base/assert.ts";
 import { type Failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { throughOutages } from "../../core/calls/outages.ts";
@@ -111,21 +112,27 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchEvent, void, undefined> {
+    // Events leave the list as they are read, so that a waiting watch keeps none alive.
+    let unread: WatchEvent[] | undefined;
+    const keep = (page: Page): void => {
+      unread = page?.toReversed();
+    };
     try {
-      for (
-        let page = await this.#unlessEnded(this.#first).catch((error: unknown) => this.#retryStart(error));
-        page !== undefined;
-        page = await this.#nextPage()
-      ) {
-        for (const event of page) {
-          if (this.#hasEnded()) return;
-          this.#pass(event);
-          if (event.kind !== "progress" || (this.#plan.progress && !Watch.isMidRevision(this))) yield event;
-        }
+      keep(await this.#unlessEnded(this.#first).catch((error: unknown) => this.#retryStart(error)));
+      while (unread !== undefined && !this.#hasEnded()) {
+        if (unread.length === 0) keep(await this.#nextPage());
+        else if (this.#reports(present(unread.at(-1), "not empty"))) yield present(unread.pop(), "not empty");
+        else unread.pop();
       }
     } finally {
       this.close();
     }
+  }
+
+  /** Passes an event, and returns whether the reader gets it. */
+  #reports(event: WatchEvent): boolean {
+    this.#pass(event);
+    return event.kind !== "progress" || (this.#plan.progress && !Watch.isMidRevision(this));
   }
 
   async #unlessEnded(page: Promise<Page>): Promise<Page> {

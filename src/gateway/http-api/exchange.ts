@@ -1,4 +1,4 @@
-import { Readable } from "node:stream";
+import type { Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Client } from "../../client/client.ts";
 import type { ReadLevel, ReadOptions, RequestOptions } from "../../client/options.ts";
@@ -241,7 +241,7 @@ export function send(reply: FastifyReply, answer: Answer, client: Client, outlet
     case "stream":
       // Disable nginx response buffering, which would delay events.
       reply.header("X-Accel-Buffering", "no");
-      return sendChunks(reply.type(`${body.type}; charset=utf-8`), outlet.transfer.pieces(body.chunks));
+      return sendChunks(reply.type(`${body.type}; charset=utf-8`), outlet.transfer.body(body.chunks));
   }
 }
 
@@ -258,14 +258,14 @@ function sendJson(reply: FastifyReply, value: object, { transfer, pause }: Outle
       yield piece;
     }
   }
-  return sendChunks(reply, transfer.pieces(all()));
+  return sendChunks(reply, transfer.body(all()));
 }
 
 /**
  * HTTP/1.0, which nginx speaks by default, has no chunked encoding: a closed connection is the normal end of the body. So until
  * the body is complete, closing resets the connection, even if this process is killed.
  */
-function sendChunks(reply: FastifyReply, chunks: AsyncIterable<string | Uint8Array>): FastifyReply {
+function sendChunks(reply: FastifyReply, body: Readable): FastifyReply {
   const { httpVersion, socket, headers } = reply.request.raw;
   if (httpVersion === "1.0") {
     // Over TLS, nginx takes even a reset for the normal end. But it decodes chunks, and differs from a true HTTP/1.0 client by
@@ -276,7 +276,7 @@ function sendChunks(reply: FastifyReply, chunks: AsyncIterable<string | Uint8Arr
     // Node's own listener closes the connection.
     reply.raw.prependOnceListener("finish", () => resetOnClose(socket, false));
   }
-  return reply.send(Readable.from(chunks, { objectMode: false }));
+  return reply.send(body);
 }
 
 /** Cluster metadata headers, added to every response once they are known. */

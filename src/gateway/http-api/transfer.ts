@@ -1,8 +1,11 @@
 import type { Socket } from "node:net";
+import { Readable } from "node:stream";
 import type { FastifyReply } from "fastify";
 import { Account, type GatewayMemory, PIECE_BYTES, PIECE_MS } from "../../core/admission/gateway-memory.ts";
 import type { Timer, Timers } from "../../core/base/seams.ts";
 import { closeWithConnection } from "./http/pipelining.ts";
+
+type Chunk = string | Uint8Array;
 
 /** An answer exists as bytes, as text, as JSON, and as the bytes of that. */
 const COPIES = 4;
@@ -43,18 +46,36 @@ export class Transfer {
     this.#timer?.cancel();
   }
 
-  /** Cuts the chunks of a response into pieces, each of which the client must read in time. */
-  async *pieces(chunks: AsyncIterable<string | Uint8Array>): AsyncIterable<string | Uint8Array> {
-    for await (const chunk of chunks) {
-      // JSON takes six characters for a control character.
-      this.memory.holdAtLeast(2 * chunk.length);
-      for (const piece of piecesOf(chunk)) {
-        this.awaitClient(0);
-        yield piece;
+  /**
+   * Cuts the chunks of a response into pieces, each of which the client must read in time. `Readable.from` would keep the last
+   * piece alive while it waits for the next.
+   */
+  body(chunks: AsyncIterable<Chunk>): Readable {
+    const source = chunks[Symbol.asyncIterator]();
+    let pieces: Chunk[] = [];
+    const next = async (): Promise<Chunk | null> => {
+      while (pieces.length === 0) {
+        this.endWait();
+        const { done, value } = await source.next();
+        if (done) {
+          this.awaitClient(PIECE_BYTES);
+          return null;
+        }
+        // JSON takes six characters for a control character.
+        this.memory.holdAtLeast(2 * value.length);
+        pieces = [...piecesOf(value)];
       }
-      this.endWait();
-    }
-    this.awaitClient(PIECE_BYTES);
+      this.awaitClient(0);
+      return pieces.shift() ?? null;
+    };
+    return new Readable({
+      read() {
+        next().then(
+          (piece) => this.push(piece),
+          (error: Error) => this.destroy(error),
+        );
+      },
+    });
   }
 
   #checkAfter(delayMs: number): void {
@@ -65,8 +86,8 @@ export class Transfer {
   }
 }
 
-function* piecesOf(chunk: string | Uint8Array): Iterable<string | Uint8Array> {
-  if (chunk.length <= PIECE_BYTES) return yield chunk;
+function* piecesOf(chunk: Chunk): Iterable<Chunk> {
+  if (chunk.length > 0 && chunk.length <= PIECE_BYTES) return yield chunk;
   const bytes = typeof chunk === "string" ? Buffer.from(chunk) : chunk;
   for (let at = 0; at < bytes.length; at += PIECE_BYTES) yield bytes.subarray(at, at + PIECE_BYTES);
 }

@@ -287,6 +287,11 @@ const READS: readonly Case[] = [
     etcd: () => etcd("KV.Range", range("list")),
   },
   {
+    name: "range-stream",
+    prepare: stored("list/", LISTED),
+    etcd: () => etcd("KV.RangeStream", range("list")),
+  },
+  {
     name: "range-sorted",
     prepare: stored("list/", LISTED),
     etcd: () =>

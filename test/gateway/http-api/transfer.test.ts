@@ -14,6 +14,17 @@ import { simulatedGateway } from "./simulated-gateway.ts";
 
 const SENDER = "127.0.0.1";
 
+setFlagsFromString("--expose-gc");
+const collect = runInNewContext("gc") as () => void;
+
+function liveBytes(): number {
+  // The second collection waits until the buffers that the first one found dead are freed.
+  collect();
+  collect();
+  const { heapUsed, external } = process.memoryUsage();
+  return heapUsed + external;
+}
+
 async function setUp(t: Test) {
   const simulated = simulatedGateway(t);
   const { gateway, world, intake } = simulated;
@@ -98,8 +109,6 @@ t.test(
   "a finished request leaves nothing behind, although it has outlived a garbage collection",
   async (t) => {
     const { client, world, address, responses, until } = await setUp(t);
-    setFlagsFromString("--expose-gc");
-    const collect = runInNewContext("gc") as () => void;
     let finished = 0;
     for (let count = 0; count < 5; count++)
       get({ ...address, path: "/v1/watch?key=a&from=1", agent: false }, (response) =>
@@ -117,3 +126,22 @@ t.test(
     t.ok(responses.filter((response) => response.deref()).length <= 1);
   },
 );
+
+for (const accept of ["text/event-stream", "application/x-ndjson"])
+  t.test(`a waiting watch keeps nothing of its last change: ${accept}`, async (t) => {
+    const { client, world, address, responses, until } = await setUp(t);
+    const [watchers, value] = [20, new Uint8Array(500_000).fill(0x61)];
+    let bytes = 0;
+    for (let count = 0; count < watchers; count++)
+      get({ ...address, path: "/v1/watch?key=a&from=1", headers: { accept }, agent: false }, (response) =>
+        response.on("error", () => {}).on("data", ({ length }) => (bytes += length)),
+      );
+    await until(() => responses.length === watchers);
+    const before = liveBytes();
+    await world.resolve(client.put("a", value));
+    await until(() => bytes > watchers * value.length);
+    await world.run(10);
+    await new Promise(setImmediate);
+    const kept = liveBytes() - before;
+    t.ok(kept < (watchers * value.length) / 2, `${kept} bytes are kept`);
+  });

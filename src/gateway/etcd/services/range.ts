@@ -47,6 +47,8 @@ export async function* rangeParts(
     return yield* partsOf(selection);
   }
   const { view, revision, rememberRest } = await open(request, call, lists, PART_BYTES);
+  // The view keeps its first page, and this loop its latest, also while the next one waits for memory.
+  call.memory.keep();
   let encoded: Uint8Array[] = [];
   for await (const { kvs } of view.pages({ ...readingOf(request), bytesMax: PART_BYTES })) {
     if (encoded.length > 0) yield { encoded };

@@ -13,6 +13,7 @@ import { HttpError, interrupted } from "./http-error.ts";
 import { JSON_MEDIA_TYPE, preferredType } from "./json-fields.ts";
 import { jsonLine } from "./json-pieces.ts";
 import { type Problem, problemOf } from "./problem.ts";
+import { pulled, startingWith } from "./pulled.ts";
 import type { Answer, Route } from "./route.ts";
 
 export const EVENTS_TYPE = "text/event-stream";
@@ -50,17 +51,15 @@ export function refuseEndedStream(headers: IncomingHttpHeaders): void {
 
 /** Streams events. They must end once `Context.ended` fires, and not before. Rejects if they fail before the first one. */
 export async function eventStream(events: AsyncIterator<ServerEvent>, timers: Timers): Promise<Answer> {
-  const chunks = withHeartbeats(events, timers);
-  const first = await chunks.next();
-  async function* all(): AsyncIterable<string> {
-    yield first.value;
-    try {
-      yield* chunks;
-    } catch (error) {
-      yield resetText(problemOf(error, "", false));
-    }
-  }
-  return { status: 200, headers: NO_STORE, body: { kind: "stream", type: EVENTS_TYPE, chunks: all() } };
+  const next = withHeartbeats(events, timers);
+  let hasEnded = false;
+  const reset = (error: unknown): string => {
+    hasEnded = true;
+    return resetText(problemOf(error, "", false));
+  };
+  const rest = pulled(async () => (hasEnded ? undefined : next().catch(reset)));
+  const chunks = startingWith(await next(), rest);
+  return { status: 200, headers: NO_STORE, body: { kind: "stream", type: EVENTS_TYPE, chunks } };
 }
 
 /**
@@ -93,29 +92,31 @@ function resetText({ body }: Problem, lastId?: string): string {
 }
 
 /** It does not use `Promise.race`, which would leak memory with each heartbeat until the next event. */
-async function* withHeartbeats(
-  events: AsyncIterator<ServerEvent>,
-  timers: Timers,
-): AsyncGenerator<string, never> {
-  for (;;) {
-    let isSettled = false;
-    let wake = (): void => undefined;
-    const next = events.next();
-    const settle = (): void => {
-      isSettled = true;
-      wake();
-    };
-    next.then(settle, settle);
-    while (!isSettled) {
+function withHeartbeats(events: AsyncIterator<ServerEvent>, timers: Timers): () => Promise<string> {
+  let asked: Promise<IteratorResult<ServerEvent>> | undefined;
+  let isSettled = false;
+  let wake = (): void => undefined;
+  const settle = (): void => {
+    isSettled = true;
+    wake();
+  };
+  return async () => {
+    if (asked === undefined) {
+      isSettled = false;
+      asked = events.next();
+      asked.then(settle, settle);
+    }
+    if (!isSettled) {
       const timer = timers.after(HEARTBEAT_MS, () => wake());
       await new Promise<void>((resolve) => {
         wake = resolve;
       });
       timer.cancel();
-      if (!isSettled) yield HEARTBEAT;
     }
-    const { done, value } = await next;
+    if (!isSettled) return HEARTBEAT;
+    const { done, value } = await asked;
+    asked = undefined;
     if (done) throw interrupted();
-    yield `event: ${value.kind}\nid: ${value.id}\ndata: ${jsonLine(value.data)}\n\n`;
-  }
+    return `event: ${value.kind}\nid: ${value.id}\ndata: ${jsonLine(value.data)}\n\n`;
+  };
 }

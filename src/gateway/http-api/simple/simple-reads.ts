@@ -10,6 +10,7 @@ import { notFound } from "../http/http-error.ts";
 import { JSON_MEDIA_TYPE, preferredType } from "../http/json-fields.ts";
 import { checkedKey, intervalField, intervalOptions, itemOf, touchKey } from "../http/keys.ts";
 import { base64Text, showOctets } from "../http/octets.ts";
+import { mapped, startingWith } from "../http/pulled.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import { BASE64, COUNT, FLAG, FULL_ITEM, jsonContent, list, object, TEXT } from "../http/schemas.ts";
 
@@ -134,15 +135,8 @@ async function allAsText(
   const pages = client.pages(options);
   const first = present((await pages.next()).value ?? undefined, "a range has a page");
   if (!first.more) return textOf(first, isBase64);
-  async function* chunks(): AsyncIterable<Uint8Array> {
-    yield linesOf(first, isBase64);
-    for await (const page of pages) yield linesOf(page, isBase64);
-  }
-  return {
-    status: 200,
-    headers: headersOf(first),
-    body: { kind: "stream", type: "text/plain", chunks: chunks() },
-  };
+  const chunks = mapped(startingWith(first, pages), (page) => linesOf(page, isBase64));
+  return { status: 200, headers: headersOf(first), body: { kind: "stream", type: "text/plain", chunks } };
 }
 
 function textOf(page: RangePage, isBase64: boolean): Answer {

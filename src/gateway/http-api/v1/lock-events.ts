@@ -1,6 +1,7 @@
 import type { Holder } from "../../../client/replies.ts";
 import { jsonBytes } from "../../../system/text/key-text.ts";
-import { eventStream, type ServerEvent } from "../http/event-stream.ts";
+import { eventStream } from "../http/event-stream.ts";
+import { mapped } from "../http/pulled.ts";
 import type { Answer, Context } from "../http/route.ts";
 import { endOnOutage } from "./watch-routes.ts";
 
@@ -21,9 +22,11 @@ export function seen(holder: Holder | undefined): Readonly<Record<string, unknow
  * what it knew at the `reset`.
  */
 export function observed({ client, ended, timers }: Context, name: Uint8Array): Promise<Answer> {
-  async function* events(): AsyncGenerator<ServerEvent> {
-    for await (const holder of client.observe(name, { signal: ended(), onOutage: endOnOutage }))
-      yield { kind: "holder", id: `${holder?.token ?? 0}`, data: seen(holder) };
-  }
-  return eventStream(events(), timers);
+  const holders = client.observe(name, { signal: ended(), onOutage: endOnOutage });
+  const events = mapped(holders, (holder) => ({
+    kind: "holder",
+    id: `${holder?.token ?? 0}`,
+    data: seen(holder),
+  }));
+  return eventStream(events, timers);
 }

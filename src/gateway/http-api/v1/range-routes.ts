@@ -12,6 +12,7 @@ import { intervalField, intervalOptions, listedItem } from "../http/keys.ts";
 import { LINES_TYPE, lineStream, linesSchema } from "../http/line-stream.ts";
 import { base64Text } from "../http/octets.ts";
 import type { Parameter } from "../http/parameters.ts";
+import { startingWith } from "../http/pulled.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import {
   COUNT,
@@ -207,22 +208,21 @@ async function streamed(
   options: RangeOptions,
   limit: number,
 ): Promise<Answer> {
-  const pages = client.pages({ ...options, limit: Math.min(limit, PAGE_KEYS) });
-  const read = async (): Promise<RangePage> =>
-    present((await pages.next()).value ?? undefined, "the range has more keys");
+  const rest = client.pages({ ...options, limit: Math.min(limit, PAGE_KEYS) });
   // Errors before the first line can still set the HTTP status.
-  let page = await read();
-  async function* lines(): AsyncIterable<string> {
-    const signal = ended();
-    for (let left = limit; ;) {
-      yield linesOf(page.items.slice(0, left), options.keysOnly ?? false);
-      left -= page.items.length;
-      if (!page.more || page.items.length === 0 || left <= 0 || gone.aborted) return;
-      if (signal.aborted) throw interrupted();
-      page = await read();
-    }
-  }
-  return lineStream(lines(), headersOf(page));
+  const first = present((await rest.next()).value ?? undefined, "a range has a page");
+  const pages = startingWith(first, rest);
+  const signal = ended();
+  let left = limit;
+  const next = async (): Promise<string | undefined> => {
+    if (left <= 0 || gone.aborted) return undefined;
+    if (left < limit && signal.aborted) throw interrupted();
+    const { items, more }: RangePage = (await pages.next()).value;
+    const lines = linesOf(items.slice(0, left), options.keysOnly ?? false);
+    left = more && items.length > 0 ? left - items.length : 0;
+    return lines;
+  };
+  return lineStream(next, headersOf(first));
 }
 
 function linesOf(items: RangePage["items"], keysOnly: boolean): string {

@@ -12,6 +12,7 @@ import { JSON_MEDIA_TYPE, preferredType } from "../http/json-fields.ts";
 import { jsonLine } from "../http/json-pieces.ts";
 import { intervalOptions, keyOrInterval } from "../http/keys.ts";
 import { LINES_TYPE, lineStream, linesSchema } from "../http/line-stream.ts";
+import { mapped } from "../http/pulled.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import { COUNT, jsonContent, list, object, TEXT } from "../http/schemas.ts";
 import { CHANGE, type ChangeEvent, watchedFields } from "./changes.ts";
@@ -234,18 +235,20 @@ class PollDeadline {
   }
 }
 
-async function* eventsOf({ watch, withPrevious }: Wanted): AsyncGenerator<ServerEvent> {
-  for await (const event of watch) {
+function eventsOf({ watch, withPrevious }: Wanted): AsyncIterator<ServerEvent> {
+  return mapped(watch, (event) => {
     const { kind, revision } = event;
     const id = eventIdOf(present(watch.cursor, "a started watch has a cursor"));
-    yield { kind, id, data: kind === "progress" ? { revision } : watchedFields(event, withPrevious) };
-  }
+    return { kind, id, data: kind === "progress" ? { revision } : watchedFields(event, withPrevious) };
+  });
 }
 
-async function* linesOf({ watch, withPrevious }: Wanted): AsyncIterable<string> {
-  for await (const event of watch) {
+function linesOf({ watch, withPrevious }: Wanted): () => Promise<string> {
+  const events = watch[Symbol.asyncIterator]();
+  return async () => {
+    const { done, value: event } = await events.next();
+    if (done) throw interrupted();
     const data = event.kind === "progress" ? event : watchedFields(event, withPrevious);
-    yield `${jsonLine({ ...data, cursor: watch.cursor })}\n`;
-  }
-  throw interrupted();
+    return `${jsonLine({ ...data, cursor: watch.cursor })}\n`;
+  };
 }
