@@ -10,6 +10,7 @@ import type { Log } from "../runtime/base/log.ts";
  */
 const SEMI_SPACE_BYTES = 8 * 1024 * 1024;
 const CHECK_MS = 10_000;
+const TRIM_MS = 1_000;
 /** A collection is triggered when memory usage grows by this factor. */
 const GROWTH_MAX = 1.2;
 /** V8 begins a full collection when buffers have grown by more than 64 MiB since the last one. */
@@ -65,6 +66,10 @@ export function paceCollections(): void {
     leastBytes = undefined;
     beginCollection();
   }, CHECK_MS).unref();
+  // Large buffers fragment the allocator's memory, so that a burst of them would take twice their size.
+  setInterval(() => {
+    if (getHeapStatistics().external_memory > PACING_BUFFER_BYTES_MAX) libc().malloc_trim?.(0);
+  }, TRIM_MS).unref();
 }
 
 /** Sets a flag that V8 reads at each collection, now and after each one. */

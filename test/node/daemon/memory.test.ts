@@ -1,13 +1,15 @@
 import { execFileSync } from "node:child_process";
 import t from "tap";
 
-/** Runs the timer's checks by hand, in a process of its own, and prints what has happened after each. */
+/** Runs the timers' checks by hand, in a process of its own, and prints what has happened after each. */
 const SCRIPT = `
   import { setTimeout as sleep } from "node:timers/promises";
   import { paceCollections } from "${new URL("../../../src/node/daemon/memory.js", import.meta.url)}";
   import { libc } from "${new URL("../../../src/system/io/kernel/libc.js", import.meta.url)}";
-  let [check, trims, isCollected] = [undefined, 0, false];
-  globalThis.setInterval = (action) => ({ unref: () => (check = action) });
+  let [trims, isCollected] = [0, false];
+  const timers = [];
+  const check = () => timers.forEach((action) => action());
+  globalThis.setInterval = (action) => ({ unref: () => timers.push(action) });
   const trim = libc().malloc_trim;
   libc().malloc_trim = (kept) => [trim?.(kept), trims++];
   const registry = new FinalizationRegistry(() => (isCollected = true));
@@ -22,12 +24,18 @@ const SCRIPT = `
   for (let round = 0; round < 2000 && !isCollected; round++) await sleep(10);
   check();
   console.log("after growth: trims " + trims + ", collected " + isCollected);
+  const burst = Buffer.alloc(200_000_000);
+  check();
+  console.log("with " + burst.length + " bytes of buffers: trims " + trims);
   registry.unregister(check);`;
 
 t.test("old garbage far below the heap's limit is collected, and its pages are returned", async (t) => {
   const flags = ["--expose-gc", "--no-memory-reducer", "--input-type=module", "--eval", SCRIPT];
   const printed = execFileSync(process.execPath, flags, { encoding: "utf8" });
-  t.equal(printed, "idle: trims 0\nafter growth: trims 1, collected true\n");
+  t.equal(
+    printed,
+    "idle: trims 0\nafter growth: trims 1, collected true\nwith 200000000 bytes of buffers: trims 2\n",
+  );
 });
 
 /**
