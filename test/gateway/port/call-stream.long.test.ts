@@ -134,6 +134,19 @@ t.test("polls get their changes only once the gateway has read the earlier answe
   for (const { changes } of await ended(Promise.all(polls))) t.match(changes, [{ revision: revision + 1 }]);
 });
 
+t.test("so do polls of the past, although they do not wait for changes", async (t) => {
+  const { cluster, client, stream, ended } = await openGateway();
+  const { revision } = await ended(client.put("k", "old"));
+  await cluster.runFor(100);
+  stream.other.unsentBytes = 2 ** 23;
+  stream.other.sent.length = 0;
+  const poll = client.changes({ prefix: "k", from: revision, waitMs: 0 });
+  await cluster.runFor(500);
+  t.same(stream.other.sent, []);
+  stream.other.unsentBytes = 0;
+  t.match((await ended(poll)).changes, [{ revision }]);
+});
+
 t.test("a repeated poll waits only for what is left of its time", async (t) => {
   const { client, cluster, ended, follower } = await openGateway();
   const { revision } = await ended(client.put("k", "v"));

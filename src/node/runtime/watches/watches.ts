@@ -288,10 +288,11 @@ export class Watches {
     return waiting;
   }
 
-  /** The gateway's non-blocking watches have passed admission control, and it has only a few streaming ones. */
+  /** The gateway has only a few streaming watches. Admission control does not know the size of a poll's answer. */
   #mustWait({ origin, request }: Watch): boolean {
-    if (this.#sentBytes > ITERATION_BYTES_MAX && !request.inParts) return true;
-    if (origin.call === undefined || request.waitMs === 0 || request.inParts) return false;
+    if (request.inParts) return false;
+    if (this.#sentBytes > ITERATION_BYTES_MAX) return true;
+    if (origin.call === undefined) return false;
     return (this.#context.gatewayStream?.unsentBytes ?? 0) > UNREAD_BEFORE_POLL_BYTES_MAX;
   }
 
