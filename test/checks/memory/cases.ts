@@ -33,6 +33,8 @@ export interface Case {
   readonly library?: (client: Client, options: { readonly signal: AbortSignal }) => Promise<unknown>;
   readonly http?: () => HttpRequest;
   readonly etcd?: () => EtcdRequest;
+  /** Set if the etcd method has no JSON route. */
+  readonly isGrpcOnly?: true;
 }
 
 const TEXT = "x".repeat(VALUE_BYTES_MAX);
@@ -290,6 +292,7 @@ const READS: readonly Case[] = [
     name: "range-stream",
     prepare: stored("list/", LISTED),
     etcd: () => etcd("KV.RangeStream", range("list")),
+    isGrpcOnly: true,
   },
   {
     name: "range-sorted",

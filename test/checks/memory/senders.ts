@@ -33,16 +33,14 @@ export interface Round {
 /** Resolves to the outcome of each request. */
 export type Send = (round: Round) => Promise<readonly string[]>;
 
-export function sendersOf({ library, http, etcd }: Case): Readonly<Record<string, Send>> {
+export function sendersOf({ library, http, etcd, isGrpcOnly }: Case): Readonly<Record<string, Send>> {
   return {
     ...(library && { library: (round) => byLibrary(library, round) }),
     ...(http && {
       http: (round) => (round.isSpread || round.count === 1 ? byHttp : byPipeline)(http(), round),
     }),
-    ...(etcd && {
-      grpc: (round) => byEtcd(etcd(), round, false),
-      json: (round) => byEtcd(etcd(), round, true),
-    }),
+    ...(etcd && { grpc: (round) => byEtcd(etcd(), round, false) }),
+    ...(etcd && !isGrpcOnly && { json: (round) => byEtcd(etcd(), round, true) }),
   };
 }
 
