@@ -23,7 +23,7 @@ await runCommand(async () => {
     .parseSync();
   if (html !== undefined) throw new PlanError("--html works only for a single bench");
   const page = readFileSync(join(REPOSITORY, "docs/reference/performance.md"), "utf8");
-  const all = [...page.matchAll(/^`npm run bench -- (\S+) (.*)`$/gm)].map(([, name = "", flags = ""]) => ({
+  const all = [...page.matchAll(/^`npm run bench -- (\S+) ?(.*)`$/gm)].map(([, name = "", flags = ""]) => ({
     name,
     flags,
   }));
@@ -37,7 +37,7 @@ await runCommand(async () => {
   const failed: string[] = [];
   for (const { name, flags } of all.filter((bench) => names.includes(bench.name))) {
     console.error(`\nnpm run bench -- ${name} ${flags}`);
-    const words = [name, ...flags.split(" "), `--json=${json}`, `--wide=${wide}`];
+    const words = [name, ...(flags.match(/\S+/g) ?? []), `--json=${json}`, `--wide=${wide}`];
     const bench = spawn(process.execPath, [join(REPOSITORY, "scripts/run.mjs"), "bench", ...words], {
       stdio: "inherit",
     });
