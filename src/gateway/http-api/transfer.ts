@@ -69,6 +69,8 @@ export class Transfer {
       return pieces.shift() ?? null;
     };
     return new Readable({
+      // An error discards what was read ahead, which would include the line that reports it.
+      highWaterMark: 1,
       read() {
         next().then(
           (piece) => this.push(piece),

@@ -31,10 +31,10 @@ export function kvService(txnOperationsMax: number, bounds = BOUNDS): Service<"K
       if (call.rights) checkAccess(call.rights, "read", request);
       return await range(request, call, lists);
     },
-    async *RangeStream(request, call) {
+    RangeStream(request, call) {
       checkKey(request);
       if (call.rights) checkAccess(call.rights, "read", request);
-      for await (const rangeResponse of rangeParts(request, call, lists)) yield { rangeResponse };
+      return rangeParts(request, call, lists);
     },
     Put: put,
     DeleteRange: deleteRange,

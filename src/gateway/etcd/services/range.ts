@@ -10,6 +10,10 @@ import { View } from "./view.ts";
 
 /** The stream chunk size. Many clients limit messages to 4 MiB. */
 const PART_BYTES = 2 ** 20;
+
+interface StreamedPart {
+  readonly rangeResponse: Selection;
+}
 /** Per-key message overhead, excluding the key and value. */
 const FIELDS_BYTES_MAX = 64;
 
@@ -35,7 +39,7 @@ export async function* rangeParts(
   request: RangeRequest,
   call: EtcdCall,
   lists: ListCounts,
-): AsyncGenerator<Selection> {
+): AsyncGenerator<StreamedPart> {
   const { sortOrder, sortTarget } = request;
   if (sortOrder === "DESCEND" || (sortOrder === "ASCEND" && sortTarget !== "KEY"))
     throw unsupported("custom sort orders");
@@ -44,19 +48,21 @@ export async function* rangeParts(
   if (!isInKeyOrder(request) || request.countOnly) {
     const selection = await range(request, call, lists);
     call.memory.keep();
-    return yield* partsOf(selection);
+    return yield* partsOf(selection).map((rangeResponse) => ({ rangeResponse }));
   }
   const { view, revision, rememberRest } = await open(request, call, lists, PART_BYTES);
-  // The view keeps its first page, and this loop its latest, also while the next one waits for memory.
-  call.memory.keep();
-  let encoded: Uint8Array[] = [];
-  for await (const { kvs } of view.pages({ ...readingOf(request), bytesMax: PART_BYTES })) {
-    if (encoded.length > 0) yield { encoded };
-    encoded = [kvs];
-  }
-  const counted = await countOf(request, view);
-  rememberRest(counted);
-  yield { header: call.header(revision), encoded, ...counted };
+  const reading = { ...readingOf(request), bytesMax: PART_BYTES };
+  // A local variable of the generator would keep each page alive, uncounted, while the next waits for memory.
+  const nextPart = async (): Promise<StreamedPart> => {
+    const page = await view.next(reading);
+    const encoded = page ? [page.kvs] : [];
+    if (!view.isDone(reading)) return { rangeResponse: { encoded } };
+    const counted = await countOf(request, view);
+    rememberRest(counted);
+    return { rangeResponse: { header: call.header(revision), encoded, ...counted } };
+  };
+  do yield await nextPart();
+  while (!view.isDone(reading));
 }
 
 /** Call `rememberRest` once the view has returned its keys in order, so that the list's next page need not count them. */

@@ -1,5 +1,5 @@
-import { assert } from "../../../core/base/assert.ts";
-import { compareBytes, keyAfter } from "../../../core/base/bytes.ts";
+import { assert, present } from "../../../core/base/assert.ts";
+import { compareBytes, EMPTY_BYTES, keyAfter } from "../../../core/base/bytes.ts";
 import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../../core/base/limits.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import type { Page } from "../../../core/wire/port-codec.ts";
@@ -33,7 +33,12 @@ export class View {
   lastKey: Uint8Array | undefined;
   readonly #call: ViewCall;
   readonly #parts: readonly Part[];
+  /** What is left to return. */
+  readonly #rest: Part[];
+  /** The counts of the first page, without its keys. */
   readonly #first: Page | undefined;
+  /** The first page, until it is returned. */
+  #unread: Page | undefined;
   readonly #counting: Counting | undefined;
 
   /** The parts are sorted and do not overlap. `first` is the first page of a single part, with its count. */
@@ -41,7 +46,9 @@ export class View {
     assert(!first || (parts.length === 1 && parts[0]?.revision === first.readAt), "a view has one revision");
     this.#call = call;
     this.#parts = parts;
-    this.#first = first;
+    this.#rest = [...parts];
+    this.#first = first && { ...first, kvs: EMPTY_BYTES };
+    this.#unread = first;
     this.#counting = counting;
   }
 
@@ -64,26 +71,33 @@ export class View {
     return { view, readAt, revision: wanted > 0 ? first.revision : readAt };
   }
 
-  /** In ascending order. Call once, with the reading for which a first page was read. */
-  async *pages(reading: Reading): AsyncGenerator<Page> {
-    let known = this.#first;
-    for (const { start: first, end, revision } of this.#parts) {
-      for (let start = first; this.seen < reading.limit; known = undefined) {
-        const rest = { ...reading, limit: reading.limit - this.seen };
-        const page = known ?? (await this.#read(pageOf({ start, end }, rest), revision));
-        assert(
-          page.count > 0 ? compareBytes(page.lastKey, start) >= 0 : !page.more,
-          "each page moves a view on",
-        );
-        this.seen += page.count;
-        if (page.count > 0) {
-          this.lastKey = page.lastKey;
-          yield page;
-        }
-        if (!page.more) break;
-        start = keyAfter(page.lastKey);
-      }
+  /** Whether `next` has returned everything. */
+  isDone({ limit }: Reading): boolean {
+    return this.#rest.length === 0 || this.seen >= limit;
+  }
+
+  /** The next page that has keys, in ascending order. Always pass the reading for which a first page was read. */
+  async next(reading: Reading): Promise<Page | undefined> {
+    while (!this.isDone(reading)) {
+      const part = present(this.#rest.shift(), "a part is left");
+      const rest = { ...reading, limit: reading.limit - this.seen };
+      const page = this.#unread ?? (await this.#read(pageOf(part, rest), part.revision));
+      this.#unread = undefined;
+      assert(
+        page.count > 0 ? compareBytes(page.lastKey, part.start) >= 0 : !page.more,
+        "each page moves a view on",
+      );
+      if (page.more) this.#rest.unshift({ ...part, start: keyAfter(page.lastKey) });
+      if (page.count === 0) continue;
+      this.seen += page.count;
+      this.lastKey = page.lastKey;
+      return page;
     }
+    return undefined;
+  }
+
+  async *pages(reading: Reading): AsyncGenerator<Page> {
+    for (let page = await this.next(reading); page; page = await this.next(reading)) yield page;
   }
 
   /** Iterates over all keys, page by page. A caller that keeps them must count them. */

@@ -76,7 +76,11 @@ t.test("a streamed list in pages is counted once too", async (t) => {
   const left: unknown[] = [];
   for (const start of ["\0", "b\0", "d\0"]) {
     const request = sent("RangeRequest", { ...ALL_KEYS, key: bytes(start), limit: 2, revision: 8 });
-    const parts = await api.wait(Readable.from(rangeParts(request, api.call(), lists)).toArray());
+    const parts = await api.wait(
+      Readable.from(rangeParts(request, api.call(), lists))
+        .map((part) => part.rangeResponse)
+        .toArray(),
+    );
     left.push(parts.at(-1).count);
   }
   t.same(left, [7, 5, 3]);
@@ -126,7 +130,7 @@ t.test("the parts of a stream make up the reply to a range, and show one revisio
     const parts = rangeParts(sent("RangeRequest", { ...ALL_KEYS, ...request }), api.call(), new ListCounts());
     return api.wait(
       Readable.from(parts)
-        .map((part) => sent("RangeStreamResponse", { rangeResponse: part }).rangeResponse)
+        .map((part) => sent("RangeStreamResponse", part).rangeResponse)
         .toArray(),
     );
   };
