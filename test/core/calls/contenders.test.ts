@@ -16,8 +16,8 @@ import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 import { callOf } from "../../framework/etcd/etcd-call.ts";
 import { KeyedCluster } from "../../framework/simulation/keyed-cluster.ts";
 
-/** The default catches the mutants of `checks/mutants/lock-mutants.ts`. */
-const SEEDS = (process.env["LOCK_SEEDS"] ?? "3").split(",").map(Number);
+/** Together they catch the mutants of `checks/mutants/lock-mutants.ts`. No single seed catches them all. */
+const SEEDS = (process.env["LOCK_SEEDS"] ?? "1,2,3").split(",").map(Number);
 const ROUNDS = 5;
 const PATIENCE_MS = 60;
 const DELAYS_MS = [0, 0, 10, 150, 250];
