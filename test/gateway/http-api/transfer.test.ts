@@ -1,6 +1,6 @@
-import { once } from "node:events";
+import { EventEmitter, once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
-import { connect } from "node:net";
+import { connect, Socket } from "node:net";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import t, { type Test } from "tap";
@@ -10,6 +10,7 @@ import {
   REQUEST_BYTES_MAX,
   RESPONSE_BYTES_MAX,
 } from "../../../src/core/admission/gateway-memory.ts";
+import { Transfer } from "../../../src/gateway/http-api/transfer.ts";
 import { simulatedGateway } from "./simulated-gateway.ts";
 
 const SENDER = "127.0.0.1";
@@ -55,6 +56,24 @@ t.test("a stalled reader is disconnected only when another request waits for its
   await until(() => memory.heldBytes === RESPONSE_BYTES_MAX);
   stopWaiting();
   await t.rejects(async () => response?.toArray());
+});
+
+t.test("a slow reader of a failing stream still gets the line that reports the error", async (t) => {
+  const { memory } = await setUp(t);
+  const reply = { request: { socket: new Socket() }, raw: new EventEmitter() };
+  const transfer = new Transfer(reply as never, SENDER, memory, { after: () => ({ cancel() {} }) });
+  async function* lines() {
+    yield* ["item\n", "error\n"];
+    throw new Error("compacted");
+  }
+  const received: string[] = [];
+  await t.rejects(async () => {
+    for await (const piece of transfer.body(lines())) {
+      received.push(`${piece}`);
+      await new Promise(setImmediate);
+    }
+  }, /compacted/);
+  t.equal(received.join(""), "item\nerror\n");
 });
 
 t.test("a body that has no room gets a 503, and a small one is served", async (t) => {

@@ -1,5 +1,5 @@
 import { assert, present } from "../../../core/base/assert.ts";
-import { compareBytes, EMPTY_BYTES, keyAfter } from "../../../core/base/bytes.ts";
+import { compareBytes, keyAfter } from "../../../core/base/bytes.ts";
 import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../../core/base/limits.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import type { Page } from "../../../core/wire/port-codec.ts";
@@ -35,8 +35,7 @@ export class View {
   readonly #parts: readonly Part[];
   /** What is left to return. */
   readonly #rest: Part[];
-  /** The counts of the first page, without its keys. */
-  readonly #first: Page | undefined;
+  readonly #firstCounts: Pick<Page, "count" | "counted" | "more" | "nextKey"> | undefined;
   /** The first page, until it is returned. */
   #unread: Page | undefined;
   readonly #counting: Counting | undefined;
@@ -47,7 +46,12 @@ export class View {
     this.#call = call;
     this.#parts = parts;
     this.#rest = [...parts];
-    this.#first = first && { ...first, kvs: EMPTY_BYTES };
+    this.#firstCounts = first && {
+      count: first.count,
+      counted: first.counted,
+      more: first.more,
+      nextKey: first.nextKey,
+    };
     this.#unread = first;
     this.#counting = counting;
   }
@@ -109,7 +113,7 @@ export class View {
   }
 
   async count(): Promise<number> {
-    const first = this.#first;
+    const first = this.#firstCounts;
     if (first?.more === false) return first.count;
     let sum = first?.counted ?? 0;
     for (const part of this.#parts) {
