@@ -9,7 +9,7 @@ import { demand } from "../oracles/violation.ts";
 import { LargeDelete } from "../workload/large-delete.ts";
 import { asRefusal } from "../workload/retries.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
-import { PREFIXES } from "./plan.ts";
+import { PREFIXES, ROOT_FAMILY } from "./plan.ts";
 import { inEffect, type Reference, type Version } from "./reference.ts";
 
 export const REQUESTS = [
@@ -33,6 +33,8 @@ export type RequestKind = (typeof REQUESTS)[number];
 
 const TTLS_MS = [100, 400, 3000, 8000] as const;
 const STALENESS_MS = [20, 300, 2000] as const;
+/** Enough concurrent reads that a client connects to further replicas. */
+const BURST = 8;
 /** Small enough that a range delete's slot also has room for expiries. */
 const DELETED_MAX = 500;
 /** Range deletes target this prefix, so it holds no registers. */
@@ -97,7 +99,9 @@ export class Requests {
       case "at":
         return this.#scanAt(client, key, random.pick(["", family, ...PREFIXES]));
       case "history":
-        return this.#readHistory(client, key);
+        return random.isLucky(0.5)
+          ? this.#readHistory(client, key, random.pick(["linearizable", "stale"] as const))
+          : this.#readLaggingHistories(client);
       case "range":
         return this.scan(client, random.pick(["", family, ...PREFIXES]));
       case "count":
@@ -246,10 +250,21 @@ export class Requests {
     );
   }
 
-  async #readHistory(client: Client, key: string): Promise<void> {
-    const { reference, random } = this.#options;
-    // Each page of a stale history can come from another replica.
-    const consistency = random.pick(["linearizable", "stale"] as const);
+  /**
+   * In the root group, a client with many stale reads takes turns among the replicas. So each page of these histories can come
+   * from another one, which may still lack the burst.
+   */
+  #readLaggingHistories(client: Client): Promise<unknown> {
+    const counter = `${ROOT_FAMILY}n`;
+    const changeAndRead = async (): Promise<void> => {
+      await client.modify(counter, { op: "incr" });
+      await this.#readHistory(client, counter, "stale");
+    };
+    return Promise.all(Array.from({ length: BURST }, changeAndRead));
+  }
+
+  async #readHistory(client: Client, key: string, consistency: "linearizable" | "stale"): Promise<void> {
+    const { reference } = this.#options;
     const since = consistency === "stale" ? 0 : reference.moment;
     let newer: number | undefined;
     for await (const change of client.history(key, { consistency })) {
