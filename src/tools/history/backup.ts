@@ -6,6 +6,7 @@ import { nextRevisionOf, type WatchPosition } from "../../client/watches/watch-p
 import { watchedInterval } from "../../client/watches/watches.ts";
 import { toHex } from "../../core/base/bytes.ts";
 import type { Job } from "../../core/base/job.ts";
+import { shareLineage } from "../../core/base/lineage.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import { keyText } from "../../core/kv/key-text.ts";
 import { visibleRow } from "../../node/storage/format/visible-row.ts";
@@ -38,28 +39,31 @@ export async function findBackup(
   paths: readonly string[],
   ask: AskIdentities,
 ): Promise<DirectoryBackup | string> {
-  const revision = await cluster.client.revisions({ prefix: cluster.root, signal: cluster.signal });
-  const { start } = watchedInterval({ prefix: cluster.root });
-  const open = (path: string): DirectoryBackup | string => {
-    try {
-      const backup = new DirectoryBackup(path, ask);
-      const isAhead = typeof revision === "number" && nextRevisionOf(backup.marks, start) > revision + 1;
-      const isOwn = backup.clusterId === toHex(cluster.client.clusterId) && !isAhead;
-      return isOwn ? backup : `the backup in ${path} belongs to another cluster`;
-    } catch (error) {
-      if (!(error instanceof ProgramError)) throw error;
-      const { code } = (error.cause ?? {}) as NodeJS.ErrnoException;
-      if (code === "EACCES") return `no permission to read the backup in ${path}; try sudo`;
-      return code === "ENOENT" || error.code === "not_a_backup"
-        ? `there is no backup in ${path}`
-        : error.message;
-    }
-  };
-  const found = paths.map(open);
+  const found = await Promise.all(
+    paths.map(async (path) => {
+      const backup = openBackup(path, ask);
+      const isUsable = typeof backup === "string" || (await backup.relationTo(cluster)) === "own";
+      return isUsable ? backup : `the backup in ${path} belongs to another cluster`;
+    }),
+  );
   const backups = found
     .filter((one) => typeof one !== "string")
     .sort((left, right) => right.next - left.next);
   return backups[0] ?? found[0] ?? "there is no backup";
+}
+
+/** The backup in this directory, or why it has none. */
+export function openBackup(path: string, ask: AskIdentities): DirectoryBackup | string {
+  try {
+    return new DirectoryBackup(path, ask);
+  } catch (error) {
+    if (!(error instanceof ProgramError)) throw error;
+    const { code } = (error.cause ?? {}) as NodeJS.ErrnoException;
+    if (code === "EACCES") return `no permission to read the backup in ${path}; try sudo`;
+    return code === "ENOENT" || error.code === "not_a_backup"
+      ? `there is no backup in ${path}`
+      : error.message;
+  }
 }
 
 /** A directory written by `kvadm backup run`. */
@@ -75,7 +79,7 @@ export class DirectoryBackup {
   /** The first revision not in the backup: for the root group, and for every key. */
   readonly next: number;
   readonly marks: WatchPosition;
-  readonly clusterId: string;
+  readonly #clusterId: string;
   readonly #directory: BackupDirectory;
   readonly #stretches: readonly Stretch[];
   readonly #ask: AskIdentities;
@@ -99,7 +103,16 @@ export class DirectoryBackup {
       fromMs: stretch[0]?.full.revision === 0 ? 0 : (stretch[0]?.full.until_ms ?? 0),
       untilMs: stretch.at(-1)?.last.until_ms ?? 0,
     }));
-    this.clusterId = last.cluster_id;
+    this.#clusterId = last.cluster_id;
+  }
+
+  /** `restored` if a restore lies between this backup and the cluster. One recreated from its node files keeps its ID. */
+  async relationTo({ client, root: prefix, signal }: Keys): Promise<"own" | "restored" | "foreign"> {
+    const revision = await client.revisions({ prefix, signal });
+    const next = nextRevisionOf(this.marks, watchedInterval({ prefix }).start);
+    if (this.#clusterId !== toHex(client.clusterId))
+      return shareLineage(Buffer.from(this.#clusterId, "hex"), client.clusterId) ? "restored" : "foreign";
+    return typeof revision === "number" && next > revision + 1 ? "foreign" : "own";
   }
 
   /** Asks for the private keys now, if the changes since this time are encrypted. */

@@ -1,5 +1,7 @@
-// Lists the changes of a period: from the cluster's history if it has them all, and otherwise from a backup, and from the history
-// where the backup ends. A watch reads the history, because it also follows the shards of a prefix through their groups.
+// Lists the changes of a period: from the cluster's history if it has them all, and otherwise first from a backup. If the backup
+// has no gap since the history's start, it is read to its end, because that start advances meanwhile. Otherwise the history
+// takes over at its start.
+// A watch reads the history, because it also follows the shards of a prefix through their groups.
 import type { WatchOptions } from "../../client/options.ts";
 import { Watch } from "../../client/watches/watch.ts";
 import { formatCursor } from "../../client/watches/watch-cursor.ts";
@@ -41,12 +43,18 @@ export async function visitChanges(
   const read = (start: Start, saved: WatchPosition = []) => readHistory(keys, { start, saved, period }, take);
   if ((await read({ at: new Date(period.sinceMs - 1) })) || (await read({ from: 1 }))) return [];
   const backup = await openBackup();
-  await backup?.visit(keys, period, take);
-  const covered = [...(backup?.spans ?? [])];
-  const saved = backup?.marks ?? [];
-  let fromMs = backup?.untilMs ?? 0;
-  let isRead =
-    backup !== undefined && (await read(startAt(saved, watchedInterval({ prefix: keys.root })), saved));
+  const startMs = await historyStartMs(keys, period.sinceMs);
+  const isContinuous =
+    backup !== undefined && backup.fromMs <= startMs && (await backup.relationTo(keys)) === "own";
+  let fromMs = isContinuous ? backup.untilMs : startMs;
+  const untilMs = Math.min(period.untilMs, isContinuous ? Number.POSITIVE_INFINITY : startMs);
+  await backup?.visit(keys, { ...period, untilMs }, take);
+  const covered = (backup?.spans ?? []).map((span) => ({ ...span, untilMs: Math.min(span.untilMs, fromMs) }));
+  const saved = isContinuous ? backup.marks : [];
+  let isRead = await read(
+    isContinuous ? startAt(saved, watchedInterval({ prefix: keys.root })) : { at: new Date(startMs) },
+    saved,
+  );
   for (let attempt = 0; !isRead; attempt++) {
     if (attempt === ATTEMPTS_MAX) throw new KvdError(failure("compacted", "not_applied", OUTRUN));
     fromMs = await historyStartMs(keys, period.sinceMs);

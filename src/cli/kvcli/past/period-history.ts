@@ -4,7 +4,7 @@ import { hasPrefix } from "../../../core/kv/shards/shard.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import { columnsOf } from "../../../system/text/table.ts";
 import { knownDirectories } from "../../../tools/backup/known-directories.ts";
-import { type DirectoryBackup, findBackup } from "../../../tools/history/backup.ts";
+import { type DirectoryBackup, findBackup, openBackup } from "../../../tools/history/backup.ts";
 import { type Gap, visitChanges } from "../../../tools/history/changes.ts";
 import type { Keys, Write } from "../../../tools/history/writes.ts";
 import type { Run } from "../../shared/program/command.ts";
@@ -37,12 +37,12 @@ export function periodHistory(run: Run): Promise<ExitCode> {
       const keys = { ...job, client, root };
       // A wrong path must not go unnoticed until the day when the backup is needed.
       const named = args.has("from") ? await backupOf(run, keys, period.sinceMs) : undefined;
-      const openBackup = async (): Promise<DirectoryBackup | undefined> => {
+      const usableBackup = async (): Promise<DirectoryBackup | undefined> => {
         const found = named ?? (await backupOf(run, keys, period.sinceMs));
         reason += `, and ${typeof found === "string" ? found : `the backup in ${found.path} lacks them`}`;
         return typeof found === "string" ? undefined : found;
       };
-      return visitChanges(keys, period, openBackup, async (writes) => {
+      return visitChanges(keys, period, usableBackup, async (writes) => {
         if (writes.length > 0 && terminal.isOutputTty) clearProgress();
         for (const write of writes) printResult(run, writeResult(run, write));
         count += writes.length;
@@ -60,15 +60,23 @@ export function periodHistory(run: Run): Promise<ExitCode> {
 async function backupOf(run: Run, keys: Keys, sinceMs: number): Promise<DirectoryBackup | string> {
   const { args, terminal } = run;
   const path = args.optionalPath("from");
-  const found = await findBackup(
-    keys,
-    path ? [path] : knownDirectories(terminal.environment),
-    identityAsker(run),
-  );
+  const ask = identityAsker(run);
+  const found =
+    path === undefined
+      ? await findBackup(keys, knownDirectories(terminal.environment), ask)
+      : openBackup(path, ask);
   if (typeof found === "string") {
     if (path !== undefined) throw usageError(`--from: ${found}`);
     return found;
   }
+  const relation = await found.relationTo(keys);
+  if (relation === "foreign")
+    throw usageError(`--from: the backup in ${found.path} belongs to another cluster`);
+  if (relation === "restored")
+    warn(
+      run,
+      `the cluster was restored since the backup in ${found.path}, which may have changes that the restore undid`,
+    );
   try {
     await found.unlock(keys, sinceMs);
     return found;

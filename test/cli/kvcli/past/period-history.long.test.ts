@@ -1,39 +1,45 @@
+import { rmSync } from "node:fs";
 import { join } from "node:path";
-import t from "tap";
+import t, { type Test } from "tap";
 import { pause } from "../../../../src/system/io/system-timers.ts";
 import { startCluster } from "../../../framework/clusters/test-cluster.ts";
 
 t.setTimeout(300_000);
 
+async function setUp(t: Test) {
+  const cluster = await startCluster(t, { nodes: 1, isEncrypted: true });
+  const client = await cluster.client({ timeoutMs: 60_000 });
+  const kvadm = async (line: string) => t.match(await cluster.kvadmLine(line), { status: 0 }, line);
+  const from = ["--from", join(cluster.dir, "backup")];
+  const write = async (value: string) => {
+    await pause(5);
+    for (const key of ["app/{a}/k", "app/{b}/k", "other"]) await client.put(key, value);
+    await pause(5);
+  };
+  async function history(...words: string[]) {
+    const { stdout, stderr } = await cluster.kvcli("history", ...words, "-o", "json");
+    const lines = stdout
+      .split("\n")
+      .slice(0, -1)
+      .map((line) => JSON.parse(line));
+    const valuesOf = (name: string) =>
+      lines.flatMap(({ key, value = "-" }) => (key === name ? value : [])).join("");
+    const gaps = lines.filter(({ kind }) => kind === "history-gap").length;
+    return {
+      values: ["app/{a}/k", "app/{b}/k", "other"].map(valuesOf).join(),
+      gaps,
+      stderr,
+      last: lines.at(-1),
+    };
+  }
+  return { cluster, client, kvadm, from, write, history };
+}
+
 for (const isSharded of [false, true])
   t.test(
     `each change is listed once, from the history or the backup, or its time is named${isSharded ? ", with shards" : ""}`,
     async (t) => {
-      const cluster = await startCluster(t, { nodes: 1, isEncrypted: true });
-      const client = await cluster.client({ timeoutMs: 60_000 });
-      const kvadm = async (line: string) => t.match(await cluster.kvadmLine(line), { status: 0 }, line);
-      const from = ["--from", join(cluster.dir, "backup")];
-      const write = async (value: string) => {
-        await pause(5);
-        for (const key of ["app/{a}/k", "app/{b}/k", "other"]) await client.put(key, value);
-        await pause(5);
-      };
-      async function history(...words: string[]) {
-        const { stdout, stderr } = await cluster.kvcli("history", ...words, "-o", "json");
-        const lines = stdout
-          .split("\n")
-          .slice(0, -1)
-          .map((line) => JSON.parse(line));
-        const valuesOf = (name: string) =>
-          lines.flatMap(({ key, value = "-" }) => (key === name ? value : [])).join("");
-        const gaps = lines.filter(({ kind }) => kind === "history-gap").length;
-        return {
-          values: ["app/{a}/k", "app/{b}/k", "other"].map(valuesOf).join(),
-          gaps,
-          stderr,
-          last: lines.at(-1),
-        };
-      }
+      const { cluster, client, kvadm, from, write, history } = await setUp(t);
       await kvadm("backup run --to @/backup");
       await write("1");
       if (isSharded) await kvadm("shard create app/ --groups 2");
@@ -70,3 +76,44 @@ for (const isSharded of [false, true])
       });
     },
   );
+
+t.test("a backup that is new, or has a gap, hides nothing that the cluster still has", async (t) => {
+  const { kvadm, from, write, history } = await setUp(t);
+  for (const [lost, kept, later, values] of [
+    ["0", "1", "2", /^12,12,$/],
+    ["3", "4", "5", /^245,245,$/],
+  ] as const) {
+    await write(lost);
+    await kvadm("compact --history now --force");
+    await write(kept);
+    await kvadm("backup run --to @/backup");
+    await write(later);
+    await kvadm("backup run --to @/backup");
+    t.match(await history("--prefix", "app/", ...from), { values });
+  }
+});
+
+t.test(
+  "a restored cluster lists the changes in its earlier backup, but another cluster refuses it",
+  async (t) => {
+    const { cluster, kvadm, from, write, history } = await setUp(t);
+    await kvadm("backup run --to @/backup");
+    await write("1");
+    await kvadm("snapshot save @/saved.snap");
+    await write("2");
+    await kvadm("backup run --to @/backup");
+    await cluster.down();
+    for (const { id } of cluster.list()) {
+      rmSync(join(cluster.dir, id), { recursive: true });
+      await kvadm(`snapshot restore @/saved.snap --node-file @/secrets/${id}.node --data-dir @/${id}`);
+      cluster.start(id);
+    }
+    t.match(await cluster.kvcli("put", "app/{a}/k", "3"), { status: 0 });
+    t.match(await history("--prefix", "app/", ...from), { values: /^123,12,$/, stderr: /the restore undid/ });
+    const other = await startCluster(t, { nodes: 1 });
+    t.match(await other.kvcli("history", "--prefix", "app/", ...from), {
+      status: 2,
+      stderr: /another cluster/,
+    });
+  },
+);
