@@ -54,7 +54,16 @@ type PointInTimeHint =
 type SourceHint = "backup" | "scope" | "endpoints" | "etcdTls" | "etcdLogin" | "wrongLogin" | "noQuorum";
 type FileHint = "identity" | "authority" | "replace" | "oldAccess";
 type ImportHint =
-  "format" | "base64" | "unchanged" | "etcdDump" | "lines" | "header" | "literal" | "leased" | "otherValue";
+  | "format"
+  | "base64"
+  | "unchanged"
+  | "etcdDump"
+  | "pair"
+  | "lines"
+  | "header"
+  | "literal"
+  | "leased"
+  | "otherValue";
 type MoveHint = "etcdConfig" | "etcdutl" | "node" | "directory" | "wait" | "loseWrites" | "looser";
 
 export interface HintedError extends Error {

@@ -1,6 +1,7 @@
 // A plan is applied only to the state that it was made for. In its transaction, a compare of the whole prefix fails if a key was
 // created or changed. A deleted key leaves nothing to compare in a range, so each key also gets its own compare, as far as
-// they fit. For the others, the prefix is read again just before the transaction, and a delete in between is reported.
+// they fit. No compare sees the other deletes, or a key that gains or loses a TTL. So the prefix is read again just before the
+// transaction, and a delete in between is reported.
 import { type TxnCompare, type TxnRequest, txnOperation } from "../../client/arguments/txn.ts";
 import type { Client } from "../../client/client.ts";
 import type { Revisions } from "../../client/options.ts";
@@ -42,7 +43,7 @@ export async function misfitOf(client: Client, plan: Plan): Promise<string | und
   const { changes, stored, spared, bytes, source } = plan;
   const { map } = await client.shards.view();
   if (locate(map.prefixes, watchedInterval({ prefix: source.prefix })).kind === "spread")
-    return "the prefix spans several tags of a sharded prefix";
+    return "the prefix is sharded, and only braces, as in users/{42}/, keep all its keys in one group";
   if (stored.size + spared.length > SLOT_KEYS_MAX || bytes > RANGE_READ_BYTES_MAX)
     return `a transaction can compare ${SLOT_KEYS_MAX} keys with ${RANGE_READ_BYTES_MAX} bytes, and the prefix has more`;
   if (changes.length >= TXN_OPERATIONS_MAX)
@@ -54,9 +55,8 @@ export async function misfitOf(client: Client, plan: Plan): Promise<string | und
 
 /** Rejects with `condition_failed`, and changes nothing, if the prefix has changed. */
 export async function applyWhole(client: Client, reviewed: Plan): Promise<Applied> {
-  for (let attempt = 0, plan = reviewed; attempt < ATTEMPTS_MAX; attempt++) {
-    const needsReading = attempt > 0 || transactionOf(plan).unguarded.length > 0;
-    if (needsReading) plan = await confirmed(client, reviewed);
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    const plan = await confirmed(client, reviewed);
     const { request, unguarded } = transactionOf(plan);
     const { succeeded, revision } = await client.txn(request);
     if (succeeded)

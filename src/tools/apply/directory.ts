@@ -7,18 +7,20 @@ import { printable, refuseReplaced } from "../../system/text/key-text.ts";
 /** Kubernetes mounts a ConfigMap as links into `..data`, so two dots do not hide a target. */
 const HIDDEN_TARGET = /^\.(?!\.\w)/;
 
+/** A repository can also make the source itself a link. An absolute path outside the working directory is not the repository's. */
+export function refuseEscapingSource(path: string): void {
+  const [here, typed, target] = [resolve(), resolve(path), realpathSync(path)];
+  if (target === typed || (isAbsolute(path) && !typed.startsWith(here + sep))) return;
+  if (!isShown(here, target) && !isShown(dirname(typed), target))
+    throw usageError(`'${printable(path)}' is a link to ${printable(target)}: if you mean that, specify it`);
+}
+
 /**
  * Calls `add` with the relative path and the bytes of each file, except hidden ones. A link is followed only to what the
  * directory shows: one in a repository must not publish a private file, or the credentials in `.git/config`.
  */
 export function readDirectory(directory: string, add: (name: string, value: Uint8Array) => void): void {
   const root = realpathSync(directory);
-  // The repository can also make a relative source itself a link.
-  const typed = resolve(directory);
-  if (!isAbsolute(directory) && root !== typed && !isShown(dirname(typed), root))
-    throw usageError(
-      `'${printable(directory)}' is a link to ${printable(root)}: if you mean that, specify it`,
-    );
   /** A second link to a directory could repeat it endlessly. */
   const linked = new Set<string>();
   const visit = (path: string, name: string): void => {

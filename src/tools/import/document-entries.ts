@@ -33,6 +33,8 @@ export function entriesOfDocument(
   const names = [...members.keys()].map((name) => name.toLowerCase().replace(/_b64$/, ""));
   const isDump = source.format !== "json";
   if (mayNest && !isDump && !hasRecords(json, names)) return entriesOfTree(json);
+  if (mayNest && !source.isNamed && isPair(names))
+    throw hinted("pair", usageError("an object with a key and a value can be two settings or one record"));
   if (names.includes("key") && (isDump || names.includes("value")))
     return [entryOfRecord(json, "entry 1 (an object with a key and a value is one entry)", source, "line")];
   if (source.format === "etcd" && (members.has("header") || members.has("kvs")))
@@ -58,13 +60,16 @@ export function entriesOfDocument(
 
 /** Whether an object is one record, or a list of records as kvd or etcd prints it. Settings may have the same names. */
 function hasRecords({ members }: JsonObject, names: readonly string[]): boolean {
-  if (names.length === 2 && names.includes("key") && names.includes("value")) return true;
-  if (members.has("create_revision") || isFromEtcd(members)) return true;
+  if (isPair(names) || members.has("create_revision") || isFromEtcd(members)) return true;
   const [name = "", other] = members.keys().filter((one) => !BESIDE_LIST.has(one));
   const list = members.get(name)?.value;
   const isRecord = (item: Json) =>
     item.kind === "object" && item.members.keys().some((one) => /^key(?:_b64)?$/i.test(one));
   return other === undefined && LISTS.includes(name) && list?.kind === "array" && list.items.every(isRecord);
+}
+
+function isPair(names: readonly string[]): boolean {
+  return names.length === 2 && names.includes("key") && names.includes("value");
 }
 
 function isFromEtcd(members: JsonObject["members"]): boolean {

@@ -1,11 +1,11 @@
-import { statSync } from "node:fs";
+import { type Stats, statSync } from "node:fs";
 import { refuseOpenPrefix } from "../../../client/live/document.ts";
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
 import { showKey } from "../../../system/text/key-text.ts";
 import { checkedPath } from "../../../system/text/path-text.ts";
-import { readDirectory } from "../../../tools/apply/directory.ts";
+import { readDirectory, refuseEscapingSource } from "../../../tools/apply/directory.ts";
 import { Source } from "../../../tools/apply/source.ts";
 import type { FoundEntry } from "../../../tools/import/entry.ts";
 import type { Arguments, Run } from "../../shared/program/command.ts";
@@ -26,7 +26,9 @@ export async function sourceOf(run: Run): Promise<Source> {
     return new Source(prefix, prefixOf(args, "from-prefix"));
   }
   const source = new Source(prefix, args.has("strip") ? keyBoundOf(args, args.text("strip")) : EMPTY_BYTES);
-  if (path !== "-" && isDirectory(checkedPath(path, "the source"))) {
+  const found = path === "-" ? undefined : statsOf(checkedPath(path, "the source"));
+  if (found?.isDirectory() || found?.isFile()) refuseEscapingSource(path);
+  if (found?.isDirectory()) {
     if (args.has("format"))
       throw usageError("--format is for a file: the files of a directory are stored unchanged");
     readDirectory(path, (name, value) => source.add(Buffer.from(name), value));
@@ -44,11 +46,11 @@ export function prefixOf(args: Arguments, name: string): Uint8Array {
 }
 
 /** The reader of files explains why a path cannot be read. */
-function isDirectory(path: string): boolean {
+function statsOf(path: string): Stats | undefined {
   try {
-    return statSync(path).isDirectory();
+    return statSync(path);
   } catch {
-    return false;
+    return undefined;
   }
 }
 

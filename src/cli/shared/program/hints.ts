@@ -21,10 +21,12 @@ const ENDINGS: Readonly<Record<Hint, string>> = {
   identity: " with --identity",
   authority: ", or specify another CA with --ca",
   replace: ", or replace it with --force",
-  format: ", and --format selects another format, such as json, csv, env, properties, redis, consul or etcd",
+  format:
+    ", and --format selects another format, such as json, csv, env, properties, redis, consul or etcd (or yaml, for apply)",
   base64: ": add --format consul or etcd to decode it, or --format json or jsonl to store it unchanged",
   unchanged: ", or add --format json or jsonl to store it unchanged",
   etcdDump: ": add --format etcd",
+  pair: ": add --format yaml for two, or --format json for one",
   lines: "; for an export, add --format jsonl",
   header: "; if it has only keys and values, add --no-header",
   literal: ", or add --literal to store it as dotenv reads it",

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import t from "tap";
 import { sourceOf } from "../../../../src/cli/kvcli/config/apply-source.ts";
 import { Arguments } from "../../../../src/cli/shared/program/command.ts";
@@ -71,6 +71,9 @@ t.test("JSON is flattened, unless it is what kvd prints", async (t) => {
   t.strictSame(await readFile("c.json", '{"items":[{"key":"a","value":"1"}]}'), { a: "1" });
   t.strictSame(await readFile("c.json", '{"items":[]}'), {});
   t.strictSame(await readFile("c.json", '{"items":[{"id":1}]}'), { items: '[{"id":1}]' });
+  const pair = '{"key":"k","value":"v"}';
+  t.strictSame(await readFile("c.json", pair, { format: "json" }), { k: "v" });
+  t.strictSame(await readFile("c.json", pair, { format: "yaml" }), { key: "k", value: "v" });
   t.strictSame(await readFile(".env", "A=1\n"), { A: "1" });
 });
 
@@ -95,6 +98,7 @@ t.test("a file that is ambiguous or explosive is refused with its cause", async 
     ["c.yaml", "a:\n\tb: 1\n", /^line 2: Tabs/],
     ["c.yaml", "password: >s3cret\n", /^(?!.*s3cret)line 1/],
     ["c.json", '{"header":{"revision":5}}', /an export from etcd/],
+    ["c.json", '{"key":"k","value":"v"}', /two settings or one record/],
     ["c.yaml", "- a\n", /not a map/],
     ["c.jsonl", '{"key":"a","value":"1","ttl_ms":1000}\n', /has a lease or a TTL/],
   ] as const)
@@ -133,12 +137,25 @@ t.test("a link that leaves the directory, or anything but a file, is refused", a
   await t.rejects(read(saved({ large: Buffer.alloc(2 ** 21) })), /the limit for a value/);
 });
 
-t.test("a relative source may be a link, but not to a hidden directory", async (t) => {
-  const [before, directory] = [process.cwd(), saved({ ".git/config": "secret", "v1/a": "1" })];
+t.test("a source may be a link, but not to a hidden file or out of the working directory", async (t) => {
+  const json = '{"a":"1"}';
+  const files = {
+    "home.json": json,
+    "in/.git/config": json,
+    "in/envs/v1/app/a": "1",
+    "in/envs/c.json": json,
+  };
+  const [before, directory] = [process.cwd(), saved(files)];
   t.teardown(() => process.chdir(before));
-  process.chdir(directory);
-  symlinkSync(".git", "config");
-  symlinkSync("v1", "current");
-  await t.rejects(read("config/"), /is a link to .*\.git/);
-  t.strictSame([await read("current"), await read(".git")], [{ a: "1" }, { config: "secret" }]);
+  process.chdir(join(directory, "in"));
+  const links = { git: ".git", "git.json": ".git/config", "out.json": "../home.json" };
+  for (const [name, target] of Object.entries({ ...links, current: "envs/v1", "c.json": "envs/c.json" }))
+    symlinkSync(target, name);
+  for (const path of [...Object.keys(links), "git/", "git/config"])
+    for (const typed of [path, resolve(path)]) await t.rejects(read(typed), /is a link to/, typed);
+  for (const path of ["current/app", "c.json", "../home.json"])
+    t.strictSame(await read(path), { a: "1" }, path);
+  t.strictSame([await read("current"), await read(".git")], [{ "app/a": "1" }, { config: json }]);
+  process.chdir(before);
+  t.strictSame(await read(join(directory, "in/out.json")), { a: "1" }, "an absolute path elsewhere");
 });

@@ -121,6 +121,21 @@ t.test("any change since the plan stops it, also among more keys than it can com
     }
 });
 
+t.test("a key that gains or loses a TTL after the plan stops it", async (t) => {
+  for (const change of [
+    (p: string) => client.touch(`${p}changed`, 600_000),
+    (p: string) => client.touch(`${p}pruned`, 600_000),
+    (p: string) => client.put(`${p}session`, "1"),
+  ]) {
+    const prefix = `p${serial++}/`;
+    await force(prefix, { changed: "1", pruned: "1" });
+    await client.put(`${prefix}session`, "1", { ttlMs: 600_000 });
+    const ended = await applyAfter(() => change(prefix), prefix, { changed: "2" });
+    t.match(ended, { status: 1, stderr: /nothing was changed/ });
+    t.same(await stored(prefix), { changed: "1", pruned: "1", session: "1" });
+  }
+});
+
 t.test("a delete that slips past the compares is reported", async (t) => {
   await force("slip/", many(1500, "1"), "--in-parts");
   t.teardown(restoreOverrides);
