@@ -9,9 +9,11 @@ const HIDDEN_TARGET = /^\.(?!\.\w)/;
 
 /** A repository can also make the source itself a link. An absolute path outside the working directory is not the repository's. */
 export function refuseEscapingSource(path: string): void {
-  const [here, typed, target] = [resolve(), resolve(path), realpathSync(path)];
-  if (target === typed || (isAbsolute(path) && !typed.startsWith(here + sep))) return;
-  if (!isShown(here, target) && !isShown(dirname(typed), target))
+  const here = resolve();
+  const base = isAbsolute(path) ? ancestorAt(here, path) : here;
+  if (base === undefined) return;
+  const [typed, target] = [resolve(relative(base, path)), realpathSync(path)];
+  if (target !== typed && !isShown(here, target) && !isShown(dirname(typed), target))
     throw usageError(`'${printable(path)}' is a link to ${printable(target)}: if you mean that, specify it`);
 }
 
@@ -57,6 +59,13 @@ export function readDirectory(directory: string, add: (name: string, value: Uint
     }
   };
   visitOrExplain(root, "");
+}
+
+/** The start of `path` that leads to this directory, perhaps through a link. The root does not count. */
+function ancestorAt(directory: string, path: string): string | undefined {
+  const parent = dirname(path);
+  if (parent === dirname(parent)) return undefined;
+  return realpathSync(parent) === directory ? parent : ancestorAt(directory, parent);
 }
 
 function isShown(directory: string, target: string): boolean {

@@ -1,5 +1,6 @@
 import { execFileSync } from "node:child_process";
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { open } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import t from "tap";
 import { sourceOf } from "../../../../src/cli/kvcli/config/apply-source.ts";
@@ -148,14 +149,28 @@ t.test("a source may be a link, but not to a hidden file or out of the working d
   const [before, directory] = [process.cwd(), saved(files)];
   t.teardown(() => process.chdir(before));
   process.chdir(join(directory, "in"));
+  symlinkSync("in", "../workspace");
   const links = { git: ".git", "git.json": ".git/config", "out.json": "../home.json" };
   for (const [name, target] of Object.entries({ ...links, current: "envs/v1", "c.json": "envs/c.json" }))
     symlinkSync(target, name);
   for (const path of [...Object.keys(links), "git/", "git/config"])
-    for (const typed of [path, resolve(path)]) await t.rejects(read(typed), /is a link to/, typed);
-  for (const path of ["current/app", "c.json", "../home.json"])
+    for (const typed of [path, resolve(path), join(directory, "workspace", path)])
+      await t.rejects(read(typed), /is a link to/, typed);
+  for (const path of ["current/app", "c.json", "../home.json", join(directory, "workspace/c.json")])
     t.strictSame(await read(path), { a: "1" }, path);
   t.strictSame([await read("current"), await read(".git")], [{ "app/a": "1" }, { config: json }]);
+  t.strictSame(
+    await read(join(directory, "workspace/.git")),
+    { config: json },
+    "a hidden path that is no link",
+  );
   process.chdir(before);
   t.strictSame(await read(join(directory, "in/out.json")), { a: "1" }, "an absolute path elsewhere");
+});
+
+t.test("a deleted file can be read by its descriptor, as a shell passes a here-document", async (t) => {
+  const path = join(saved({ document: "a: 1\n" }), "document");
+  await using file = await open(path);
+  rmSync(path);
+  t.strictSame(await read(`/dev/fd/${file.fd}`, { format: "yaml" }), { a: "1" });
 });
