@@ -102,7 +102,6 @@ cli/kvcli/kube/restore.ts:
   warning: the manifests show the objects as they were; Kubernetes may need another step
   there is nothing to restore: it explains the empty output
 cli/kvcli/past/period-history.ts:
-  that the restore undid: those changes did happen, and --from asks for them
   are missing: every listed change is true, and the output names the period that no source has
 cli/shared/capture/coverage.ts:
   is missing: a node did not answer, and the result lists it

@@ -42,8 +42,11 @@ export async function findBackup(
   const found = await Promise.all(
     paths.map(async (path) => {
       const backup = openBackup(path, ask);
-      const isUsable = typeof backup === "string" || (await backup.relationTo(cluster)) === "own";
-      return isUsable ? backup : `the backup in ${path} belongs to another cluster`;
+      if (typeof backup === "string") return backup;
+      const relation = await backup.relationTo(cluster);
+      if (relation === "restored")
+        return `the backup in ${path} is from before a restore; name it to read it`;
+      return relation === "own" ? backup : `the backup in ${path} belongs to another cluster`;
     }),
   );
   const backups = found
@@ -106,13 +109,16 @@ export class DirectoryBackup {
     this.#clusterId = last.cluster_id;
   }
 
-  /** `restored` if a restore lies between this backup and the cluster. One recreated from its node files keeps its ID. */
+  /**
+   * `restored` if a restore lies between this backup and the cluster. The backup's cluster may have run on, so their changes can differ.
+   * A backup that is ahead is of a later cluster, or of one that was recreated from its node files.
+   */
   async relationTo({ client, root: prefix, signal }: Keys): Promise<"own" | "restored" | "foreign"> {
     const revision = await client.revisions({ prefix, signal });
     const next = nextRevisionOf(this.marks, watchedInterval({ prefix }).start);
-    if (this.#clusterId !== toHex(client.clusterId))
-      return shareLineage(Buffer.from(this.#clusterId, "hex"), client.clusterId) ? "restored" : "foreign";
-    return typeof revision === "number" && next > revision + 1 ? "foreign" : "own";
+    if (typeof revision === "number" && next > revision + 1) return "foreign";
+    if (this.#clusterId === toHex(client.clusterId)) return "own";
+    return shareLineage(Buffer.from(this.#clusterId, "hex"), client.clusterId) ? "restored" : "foreign";
   }
 
   /** Asks for the private keys now, if the changes since this time are encrypted. */

@@ -44,13 +44,14 @@ export async function visitChanges(
   if ((await read({ at: new Date(period.sinceMs - 1) })) || (await read({ from: 1 }))) return [];
   const backup = await openBackup();
   const startMs = await historyStartMs(keys, period.sinceMs);
-  const isContinuous =
-    backup !== undefined && backup.fromMs <= startMs && (await backup.relationTo(keys)) === "own";
-  let fromMs = isContinuous ? backup.untilMs : startMs;
+  const own = (await backup?.relationTo(keys)) === "own" ? backup : undefined;
+  const isContinuous = own !== undefined && own.fromMs <= startMs;
+  let fromMs = isContinuous ? own.untilMs : startMs;
   const untilMs = Math.min(period.untilMs, isContinuous ? Number.POSITIVE_INFINITY : startMs);
   await backup?.visit(keys, { ...period, untilMs }, take);
-  const covered = (backup?.spans ?? []).map((span) => ({ ...span, untilMs: Math.min(span.untilMs, fromMs) }));
-  const saved = isContinuous ? backup.marks : [];
+  // A backup from before a restore cannot vouch for what this cluster did.
+  const covered = (own?.spans ?? []).map((span) => ({ ...span, untilMs: Math.min(span.untilMs, fromMs) }));
+  const saved = isContinuous ? own.marks : [];
   let isRead = await read(
     isContinuous ? startAt(saved, watchedInterval({ prefix: keys.root })) : { at: new Date(startMs) },
     saved,

@@ -39,7 +39,7 @@ export function periodHistory(run: Run): Promise<ExitCode> {
       const named = args.has("from") ? await backupOf(run, keys, period.sinceMs) : undefined;
       const usableBackup = async (): Promise<DirectoryBackup | undefined> => {
         const found = named ?? (await backupOf(run, keys, period.sinceMs));
-        reason += `, and ${typeof found === "string" ? found : `the backup in ${found.path} lacks them`}`;
+        reason += `, and ${typeof found === "string" ? found : await shortfallOf(found, keys)}`;
         return typeof found === "string" ? undefined : found;
       };
       return visitChanges(keys, period, usableBackup, async (writes) => {
@@ -69,14 +69,8 @@ async function backupOf(run: Run, keys: Keys, sinceMs: number): Promise<Director
     if (path !== undefined) throw usageError(`--from: ${found}`);
     return found;
   }
-  const relation = await found.relationTo(keys);
-  if (relation === "foreign")
+  if ((await found.relationTo(keys)) === "foreign")
     throw usageError(`--from: the backup in ${found.path} belongs to another cluster`);
-  if (relation === "restored")
-    warn(
-      run,
-      `the cluster was restored since the backup in ${found.path}, which may have changes that the restore undid`,
-    );
   try {
     await found.unlock(keys, sinceMs);
     return found;
@@ -84,6 +78,12 @@ async function backupOf(run: Run, keys: Keys, sinceMs: number): Promise<Director
     if (!(error instanceof ProgramError) || args.has("from") || args.has("identity")) throw error;
     return error.message;
   }
+}
+
+async function shortfallOf(backup: DirectoryBackup, keys: Keys): Promise<string> {
+  return (await backup.relationTo(keys)) === "own"
+    ? `the backup in ${backup.path} lacks them`
+    : `those listed for that time are from ${backup.path}, the backup of the cluster before a restore`;
 }
 
 function writeResult(run: Run, write: Write): Result {

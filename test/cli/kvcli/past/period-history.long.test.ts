@@ -109,7 +109,11 @@ t.test(
       cluster.start(id);
     }
     t.match(await cluster.kvcli("put", "app/{a}/k", "3"), { status: 0 });
-    t.match(await history("--prefix", "app/", ...from), { values: /^123,12,$/, stderr: /the restore undid/ });
+    t.match(await history("--prefix", "app/", ...from), {
+      values: /^123,12,$/,
+      gaps: 1,
+      stderr: /are from .*, the backup of the cluster before a restore/,
+    });
     const other = await startCluster(t, { nodes: 1 });
     t.match(await other.kvcli("history", "--prefix", "app/", ...from), {
       status: 2,
