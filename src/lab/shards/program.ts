@@ -42,6 +42,8 @@ const CHANCE = { script: 0.05, duplicate: 0.05, watchPause: 0.02, httpRequest: 0
 /** The maximum number of outstanding requests. */
 const OUTSTANDING_MAX = 8;
 const PAUSE_MS_MAX = 1500;
+/** Without faults no watch may fail, so a reader catches up between its pauses. In a row, they could outlast the history. */
+const CATCH_UP_MS = 500;
 const BACKUP_PAUSE_MS_MAX = 10_000;
 /** Errors that injected faults can never cause for this workload. */
 const MISUSES: readonly string[] = ["cross_shard", "bad_request", "sequence_reused", "forbidden"];
@@ -77,6 +79,7 @@ export class ShardProgram implements ClientProgram {
   readonly #http: HttpClient | undefined;
   readonly #duplicates: RepeatedChanges;
   readonly #mix: readonly RequestKind[];
+  #readsUntilMs = 0;
 
   constructor(name: string, options: ShardProgramOptions) {
     this.#options = options;
@@ -254,7 +257,7 @@ export class ShardProgram implements ClientProgram {
 
   /** Occasionally closes the watch, and resumes from its cursor on a client with no cached map. */
   async #watch(check: WatchCheck, cursor?: string): Promise<void> {
-    const { cluster, random } = this.#options;
+    const { cluster, random, hasFaults } = this.#options;
     const client = this.#newClient();
     const watch = client.watch({
       prefix: check.prefix,
@@ -266,8 +269,9 @@ export class ShardProgram implements ClientProgram {
       for await (const event of watch) {
         check.onEvent(event);
         cluster.trace.count(`watch:${event.kind}`);
-        if (!random.isLucky(CHANCE.watchPause)) continue;
+        if (!random.isLucky(CHANCE.watchPause) || cluster.scheduler.nowMs < this.#readsUntilMs) continue;
         await this.host.sleep(random.below(PAUSE_MS_MAX));
+        if (!hasFaults) this.#readsUntilMs = cluster.scheduler.nowMs + CATCH_UP_MS;
         if (random.isLucky(0.5)) break;
       }
     } finally {
