@@ -11,16 +11,16 @@ interface KeptMutant {
 }
 
 const KEPT: readonly KeptMutant[] = [
-  { mutant: "forwarded-write-matched-by-id", seed: 4, rule: /^I20 / },
-  { mutant: "read-vote-ignores-shared-votes", seed: 16, rule: /linearizable/ },
-  { mutant: "slot-ignores-stored-values", seed: 5, rule: /^I55 / },
+  { mutant: "forwarded-write-matched-by-id", seed: 2, rule: /^I20 / },
+  { mutant: "read-vote-ignores-shared-votes", seed: 4, rule: /linearizable/ },
+  { mutant: "slot-ignores-stored-values", seed: 1, rule: /^I55 / },
   { mutant: "event-ids-count-on", seed: 14, rule: /^I22 a watch delivers/ },
   { mutant: "long-poll-ends-inside-revision", seed: 5, rule: /^I22 a watch delivers/ },
-  { mutant: "watches-evict-bookmarks", seed: 23, rule: /^I42 every poll/ },
-  { mutant: "group-stamps-with-any-clock", seed: 112, rule: /^I25 nothing expires early/, hasShards: true },
-  { mutant: "stale-history-continues-anywhere", seed: 13, rule: /^a history has no gaps/, hasShards: true },
+  { mutant: "watches-evict-bookmarks", seed: 51, rule: /^I42 every poll/ },
+  { mutant: "group-stamps-with-any-clock", seed: 47, rule: /^I25 nothing expires early/, hasShards: true },
+  { mutant: "stale-history-continues-anywhere", seed: 4, rule: /^a history has no gaps/, hasShards: true },
   { mutant: "recovery-outruns-restore", seed: 12, rule: /^revisions rise across a restore/, hasShards: true },
-  { mutant: "unable-group-leader-stays", seed: 2, rule: /^I46 a connected quorum/, hasShards: true },
+  { mutant: "unable-group-leader-stays", seed: 3, rule: /^I46 a connected quorum/, hasShards: true },
 ];
 
 t.setTimeout(0);
