@@ -155,7 +155,11 @@ t.test("a source may be a link, but not to a hidden file or out of the working d
     symlinkSync(target, name);
   for (const path of [...Object.keys(links), "git/", "git/config"])
     for (const typed of [path, resolve(path), join(directory, "workspace", path)])
-      await t.rejects(read(typed), /is a link to/, typed);
+      await t.rejects(
+        read(typed),
+        path === "out.json" ? /is a link to .*home\.json/ : /is a link to .*\.git/,
+        typed,
+      );
   for (const path of ["current/app", "c.json", "../home.json", join(directory, "workspace/c.json")])
     t.strictSame(await read(path), { a: "1" }, path);
   t.strictSame([await read("current"), await read(".git")], [{ "app/a": "1" }, { config: json }]);
