@@ -69,7 +69,7 @@ async function backupOf(run: Run, keys: Keys, sinceMs: number): Promise<Director
     if (path !== undefined) throw usageError(`--from: ${found}`);
     return found;
   }
-  if ((await found.relationTo(keys)) === "foreign")
+  if (path !== undefined && (await found.relationTo(keys)) === "foreign")
     throw usageError(`--from: the backup in ${found.path} belongs to another cluster`);
   try {
     await found.unlock(keys, sinceMs);
