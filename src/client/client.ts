@@ -84,7 +84,7 @@ import type {
 import { compactHistory } from "./past/compact.ts";
 import { Diff } from "./past/diff.ts";
 import { Restore, type RestoreSource } from "./past/restore.ts";
-import { revisionsOf } from "./past/revisions.ts";
+import { firstRetainedAfter, revisionsOf } from "./past/revisions.ts";
 import { countKeys } from "./ranges/count.ts";
 import { deleteRange } from "./ranges/delete-range.ts";
 import { getMany } from "./ranges/get-many.ts";
@@ -130,7 +130,8 @@ import type { CurrentWatch } from "./watches/current-watch.ts";
 import { historyOf } from "./watches/history.ts";
 import { revisionAt } from "./watches/revision-at.ts";
 import type { Watch } from "./watches/watch.ts";
-import { Watches } from "./watches/watches.ts";
+import type { WatchPosition } from "./watches/watch-position.ts";
+import { Watches, watchedInterval } from "./watches/watches.ts";
 
 /** The permissions of a restricted view, and the parts that it shares with its parent client. */
 type Restriction = Pick<ClientSession, "rights" | "proxy" | "calls" | "writer"> & {
@@ -556,6 +557,11 @@ export class Client {
   async revisions(options: RevisionsOptions = {}): Promise<Revisions> {
     validateOptions("option", options, PAST_NAMES.revisions);
     return revisionsOf(this.#past, ownCopy(options));
+  }
+
+  /** Internal: where a watch of a prefix finds every retained change after a time, for `kvcli history`. */
+  firstRetainedAfter(prefix: Bytes, atMs: number, options: RequestOptions): Promise<WatchPosition> {
+    return firstRetainedAfter(this.#past, watchedInterval({ prefix }), atMs, options);
   }
 
   /** Compares a key or range at two points in time. Iterate over the result to stream the differences. */

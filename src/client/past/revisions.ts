@@ -11,6 +11,7 @@ import { type Share, sectionsOf, sharesOf } from "../calls/sections.ts";
 import type { PastPoint, RequestOptions, Revisions, RevisionsOptions } from "../options.ts";
 import type { Shards } from "../shards.ts";
 import { watchStart } from "../watches/revision-at.ts";
+import type { Mark, WatchPosition } from "../watches/watch-position.ts";
 import { watchedInterval } from "../watches/watches.ts";
 
 const SEVERAL_GROUPS =
@@ -61,6 +62,26 @@ export async function revisionsAt(
     }),
   );
   return isOneGroup ? Math.max(...entries.map(([, revision]) => revision)) : Object.fromEntries(entries);
+}
+
+/** The first revision after a time in each group, or its oldest one if its history begins later. */
+export async function firstRetainedAfter(
+  source: PastSource,
+  interval: KeyInterval,
+  atMs: number,
+  how: RequestOptions,
+): Promise<WatchPosition> {
+  const markOf = async (share: Share): Promise<Mark> => {
+    const { start, end, ...routing } = share;
+    try {
+      const { body } = await source.caller.ask({ kind: "replica", ...routing }, watchStart(share, atMs), how);
+      return { ...share, from: body.next };
+    } catch (error) {
+      const from = error instanceof KvdError && hasCode(error, "compacted") && error.failure.oldest;
+      return from ? { ...share, from } : throwMoved(error);
+    }
+  };
+  return Promise.all((await layoutOf(source, interval, how)).flat().map(markOf));
 }
 
 /** Avoids `instanceof`, which fails for a Date from another realm. */

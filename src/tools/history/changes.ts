@@ -1,6 +1,6 @@
 // Lists the changes of a period: from the cluster's history if it has them all, and otherwise first from a backup. If the backup
 // has no gap since the history's start, it is read to its end, because that start advances meanwhile. Otherwise the history
-// takes over at its start.
+// takes over at its start. They meet at a revision, because a time cannot separate the changes of one millisecond.
 // A watch reads the history, because it also follows the shards of a prefix through their groups.
 import type { WatchOptions } from "../../client/options.ts";
 import { Watch } from "../../client/watches/watch.ts";
@@ -12,6 +12,7 @@ import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { locate } from "../../core/kv/shards/location.ts";
 import { SystemClock } from "../../system/io/system-clock.ts";
+import { isBefore } from "../backup/format/positions.ts";
 import { areMarksPast } from "../backup/run/change-feed.ts";
 import type { DirectoryBackup } from "./backup.ts";
 import { type Keys, type Taker, type Window, writeOf } from "./writes.ts";
@@ -33,35 +34,47 @@ export interface Gap {
 type Start = Pick<WatchOptions, "from" | "at" | "cursor">;
 type Period = Window & { readonly untilMs: number };
 
+/** A backup of this cluster, or of the one from which it was restored. */
+export interface RelatedBackup {
+  readonly backup: DirectoryBackup;
+  readonly isOwn: boolean;
+}
+
+/** Where the history takes over. It has every change after `fromMs`, and possibly earlier ones. */
+interface Handover {
+  readonly marks: WatchPosition;
+  readonly fromMs: number;
+}
+
 /** Passes on the changes of each key in order, oldest first. `openBackup` is called only if the history begins too late. */
 export async function visitChanges(
   keys: Keys,
   period: Period,
-  openBackup: () => Promise<DirectoryBackup | undefined>,
+  openBackup: () => Promise<RelatedBackup | undefined>,
   take: Taker,
 ): Promise<readonly Gap[]> {
   const read = (start: Start, saved: WatchPosition = []) => readHistory(keys, { start, saved, period }, take);
   if ((await read({ at: new Date(period.sinceMs - 1) })) || (await read({ from: 1 }))) return [];
-  const backup = await openBackup();
-  const startMs = await historyStartMs(keys, period.sinceMs);
-  const own = (await backup?.relationTo(keys)) === "own" ? backup : undefined;
-  const isContinuous = own !== undefined && own.fromMs <= startMs;
-  let fromMs = isContinuous ? own.untilMs : startMs;
-  const untilMs = Math.min(period.untilMs, isContinuous ? Number.POSITIVE_INFINITY : startMs);
-  await backup?.visit(keys, { ...period, untilMs }, take);
+  const { backup, isOwn } = (await openBackup()) ?? {};
   // A backup from before a restore cannot vouch for what this cluster did.
-  const covered = (own?.spans ?? []).map((span) => ({ ...span, untilMs: Math.min(span.untilMs, fromMs) }));
-  const saved = isContinuous ? own.marks : [];
-  let isRead = await read(
-    isContinuous ? startAt(saved, watchedInterval({ prefix: keys.root })) : { at: new Date(startMs) },
-    saved,
+  const own = isOwn ? backup : undefined;
+  const oldest = await historyStart(keys, period.sinceMs);
+  const handover = own && own.fromMs <= oldest.fromMs ? { marks: own.marks, fromMs: own.untilMs } : oldest;
+  const untilMs = handover === oldest ? Math.min(period.untilMs, oldest.fromMs) : period.untilMs;
+  await backup?.visit(keys, { ...period, untilMs }, (writes) =>
+    take(writes.filter((write) => isBefore(write, handover.marks))),
   );
-  for (let attempt = 0; !isRead; attempt++) {
+  const interval = watchedInterval({ prefix: keys.root });
+  let start = handover;
+  for (let attempt = 0; !(await read(startAt(start.marks, interval), handover.marks)); attempt++) {
     if (attempt === ATTEMPTS_MAX) throw new KvdError(failure("compacted", "not_applied", OUTRUN));
-    fromMs = await historyStartMs(keys, period.sinceMs);
-    isRead = await read({ at: new Date(fromMs) }, saved);
+    start = await historyStart(keys, period.sinceMs);
   }
-  return gapsBetween([...covered, { fromMs, untilMs: Number.POSITIVE_INFINITY }], period);
+  const covered = (own?.spans ?? []).map((span) => ({
+    ...span,
+    untilMs: Math.min(span.untilMs, handover.fromMs),
+  }));
+  return gapsBetween([...covered, { fromMs: start.fromMs, untilMs: Number.POSITIVE_INFINITY }], period);
 }
 
 /** False if the history no longer has the start. Changes before `saved` are left out. */
@@ -94,7 +107,7 @@ async function readHistory(
       if (event.kind === "progress" || isBeyond) continue;
       const write = writeOf(event);
       const timeMs = write.time?.getTime() ?? period.sinceMs;
-      const isSaved = saved.length > 0 && event.revision < nextRevisionOf(saved, event.key);
+      const isSaved = saved.length > 0 && isBefore(event, saved);
       if (!isSaved && timeMs >= period.sinceMs && timeMs <= period.untilMs && period.wants(write.key))
         writes.push(write);
       if (writes.length < PAGE_WRITES) continue;
@@ -125,20 +138,24 @@ function startAt(position: WatchPosition, { start, end }: KeyInterval): Start {
   return isSpread ? { cursor: formatCursor({ marks }) } : { from: nextRevisionOf(marks, start) };
 }
 
-/** The earliest time that every group of these keys can read. Each has its own, which only an error message names. */
-async function historyStartMs({ client, root: prefix, signal }: Keys, tooEarlyMs: number): Promise<number> {
+/**
+ * The oldest retained changes of the period, and the earliest time that every group of these keys can read. Only an error
+ * message names a group's time, so a search finds it.
+ */
+async function historyStart({ client, root: prefix, signal }: Keys, sinceMs: number): Promise<Handover> {
+  const marks = await client.firstRetainedAfter(prefix, sinceMs - 1, { signal });
   const isReadable = (timeMs: number): Promise<boolean> =>
     client.revisions({ prefix, at: new Date(timeMs), signal }).then(
       () => true,
       (error: unknown) => (hasCode(error, "compacted") ? false : Promise.reject(error)),
     );
-  let [low, high] = [tooEarlyMs - 1, new SystemClock().wallMs()];
+  let [low, high] = [sinceMs - 1, new SystemClock().wallMs()];
   while (high - low > 1) {
     const middle = Math.floor((low + high) / 2);
     if (await isReadable(middle)) high = middle;
     else low = middle;
   }
-  return high;
+  return { marks, fromMs: high };
 }
 
 /** A span has the changes after its `fromMs`, up to and including its `untilMs`. */

@@ -4,8 +4,8 @@ import { hasPrefix } from "../../../core/kv/shards/shard.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import { columnsOf } from "../../../system/text/table.ts";
 import { knownDirectories } from "../../../tools/backup/known-directories.ts";
-import { type DirectoryBackup, findBackup, openBackup } from "../../../tools/history/backup.ts";
-import { type Gap, visitChanges } from "../../../tools/history/changes.ts";
+import { findBackup, openBackup } from "../../../tools/history/backup.ts";
+import { type Gap, type RelatedBackup, visitChanges } from "../../../tools/history/changes.ts";
 import type { Keys, Write } from "../../../tools/history/writes.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
@@ -37,9 +37,9 @@ export function periodHistory(run: Run): Promise<ExitCode> {
       const keys = { ...job, client, root };
       // A wrong path must not go unnoticed until the day when the backup is needed.
       const named = args.has("from") ? await backupOf(run, keys, period.sinceMs) : undefined;
-      const usableBackup = async (): Promise<DirectoryBackup | undefined> => {
+      const usableBackup = async (): Promise<RelatedBackup | undefined> => {
         const found = named ?? (await backupOf(run, keys, period.sinceMs));
-        reason += `, and ${typeof found === "string" ? found : await shortfallOf(found, keys)}`;
+        reason += `, and ${typeof found === "string" ? found : shortfallOf(found)}`;
         return typeof found === "string" ? undefined : found;
       };
       return visitChanges(keys, period, usableBackup, async (writes) => {
@@ -57,7 +57,7 @@ export function periodHistory(run: Run): Promise<ExitCode> {
 }
 
 /** The backup, or why there is none. One that the user has named must be usable. */
-async function backupOf(run: Run, keys: Keys, sinceMs: number): Promise<DirectoryBackup | string> {
+async function backupOf(run: Run, keys: Keys, sinceMs: number): Promise<RelatedBackup | string> {
   const { args, terminal } = run;
   const path = args.optionalPath("from");
   const ask = identityAsker(run);
@@ -69,19 +69,20 @@ async function backupOf(run: Run, keys: Keys, sinceMs: number): Promise<Director
     if (path !== undefined) throw usageError(`--from: ${found}`);
     return found;
   }
-  if (path !== undefined && (await found.relationTo(keys)) === "foreign")
+  const relation = path === undefined ? "own" : await found.relationTo(keys);
+  if (relation === "foreign")
     throw usageError(`--from: the backup in ${found.path} belongs to another cluster`);
   try {
     await found.unlock(keys, sinceMs);
-    return found;
+    return { backup: found, isOwn: relation === "own" };
   } catch (error) {
     if (!(error instanceof ProgramError) || args.has("from") || args.has("identity")) throw error;
     return error.message;
   }
 }
 
-async function shortfallOf(backup: DirectoryBackup, keys: Keys): Promise<string> {
-  return (await backup.relationTo(keys)) === "own"
+function shortfallOf({ backup, isOwn }: RelatedBackup): string {
+  return isOwn
     ? `the backup in ${backup.path} lacks them`
     : `those listed for that time are from ${backup.path}, the backup of the cluster before a restore`;
 }

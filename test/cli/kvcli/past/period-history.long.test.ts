@@ -1,6 +1,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
+import type { KeyChange } from "../../../../src/client/replies.ts";
 import { pause } from "../../../../src/system/io/system-timers.ts";
 import { startCluster } from "../../../framework/clusters/test-cluster.ts";
 
@@ -29,7 +30,7 @@ async function setUp(t: Test) {
       values: ["app/{a}/k", "app/{b}/k", "other"].map(valuesOf).join(),
       gaps,
       stderr,
-      last: lines.at(-1),
+      last: lines.findLast(({ kind }) => kind === "change"),
     };
   }
   return { cluster, client, kvadm, from, write, history };
@@ -91,6 +92,31 @@ t.test("a backup that is new, or has a gap, hides nothing that the cluster still
     await kvadm("backup run --to @/backup");
     t.match(await history("--prefix", "app/", ...from), { values });
   }
+});
+
+t.test("the history is listed from its oldest revision, not from the time at which it begins", async (t) => {
+  const { client, kvadm, write, history } = await setUp(t);
+  // The writes of one batch have the same time.
+  let pair: KeyChange[] = [];
+  while (pair.length === 0) {
+    const { revision: from } = await client.put("other", "");
+    await Promise.all(Array.from({ length: 50 }, (_, index) => client.put(`app/${index}`, "")));
+    const { changes } = await client.changes({ prefix: "app/", from });
+    const byTime = Map.groupBy(changes, ({ time }) => time?.getTime());
+    pair = byTime.values().find(({ length }) => length > 1) ?? [];
+  }
+  const [compacted, kept] = pair as [KeyChange, KeyChange];
+  await client.compact(compacted.revision);
+  t.match(await history(Buffer.from(kept.key).toString(), "--since", "1h"), {
+    last: { revision: kept.revision },
+    gaps: 1,
+  });
+
+  await kvadm("compact --history now");
+  await write("1");
+  await kvadm("shard create app/ --groups 2");
+  await write("2");
+  t.match(await history("--prefix", ""), { values: /^2,2,12$/, gaps: 1 }, "each group has its own start");
 });
 
 t.test(
