@@ -14,6 +14,12 @@ import { withDirectory } from "../../framework/clusters/with-cluster.ts";
 
 const USER = 54_321;
 const AS_ROOT = { skip: process.getuid?.() !== 0 && "needs root" };
+const AS_USER = {
+  skip:
+    AS_ROOT.skip ||
+    (spawnSync("test", ["-r", import.meta.filename], { uid: USER, gid: USER }).status !== 0 &&
+      "needs a checkout that other users can read"),
+};
 const IN_NAMESPACE = {
   skip: spawnSync("unshare", ["--mount", "true"]).status !== 0 && "needs mount namespaces",
 };
@@ -31,7 +37,7 @@ function withHome(use: (home: string, secret: string) => Promise<void>, mode = 0
   });
 }
 
-t.test("root has only the owner's rights, even if Node refuses seteuid", AS_ROOT, async (t) => {
+t.test("root has only the owner's rights, even if Node refuses seteuid", AS_USER, async (t) => {
   t.capture(process as Required<typeof process>, "seteuid", () => {
     throw new Error("disabled");
   });
