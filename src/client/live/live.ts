@@ -102,7 +102,7 @@ export class Live<Value> implements AsyncIterable<Value> {
     return this.#invalid;
   }
 
-  /** False from about ten seconds into an outage until a few seconds after its end, and once the updates have ended. */
+  /** False from about ten seconds into an outage until a node responds again, and once the updates have ended. */
   get isCurrent(): boolean {
     return this.#outage === undefined && this.#end === undefined;
   }

@@ -122,8 +122,8 @@ export class SpreadWatch {
   }
 
   /** The next events of any one group; empty after a wait for a move. Call `pass` for each of them. */
-  async next(): Promise<readonly WatchEvent[]> {
-    return (await this.#page(this.#plan.waitMs)) ?? [];
+  async next(waitMs = this.#plan.waitMs): Promise<readonly WatchEvent[]> {
+    return (await this.#page(waitMs)) ?? [];
   }
 
   /** Call before delivering an event. */

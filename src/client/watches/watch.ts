@@ -153,11 +153,15 @@ export class Watch implements AsyncIterable<WatchEvent> {
   #nextPage(): Promise<Page> {
     // Lets the first page be garbage-collected.
     this.#first = Promise.resolve([]);
+    let { waitMs } = this.#plan;
     const read = async (): Promise<Page> =>
-      this.#hasEnded() ? undefined : await (this.#spread?.next() ?? this.#ask(this.#plan.waitMs));
+      this.#hasEnded() ? undefined : await (this.#spread?.next(waitMs) ?? this.#ask(waitMs));
     return this.#unlessEnded(
       throughOutages(read, this.#source.timers, this.#stop.signal, (error, isFirst) => {
-        if (isFirst) this.#plan.onOutage?.(error);
+        if (!isFirst || this.#plan.onOutage === undefined) return;
+        // A reader that knows of an outage learns of its end from the next event, so the node must not hold that back.
+        waitMs = 0;
+        this.#plan.onOutage(error);
       }),
     );
   }

@@ -108,6 +108,9 @@ t.test("without a quorum, a live value says so, and starts only if that is allow
   await cluster.runFor(1000);
   t.strictSame([stale.isCurrent, stale.value], [false, 1]);
   for (const id of [1, 2]) node(id).host.resume();
+  await ended(client.put("other", "", { timeoutMs: 30_000 }));
+  await cluster.runFor(2000);
+  t.equal(running.isCurrent, true, "the end of an outage does not wait for a change");
   await ended(client.put("k", "2", { timeoutMs: 30_000 }));
   await cluster.runFor(10_000);
   for (const live of [running, stale]) t.strictSame([live.isCurrent, live.value], [true, 2]);
