@@ -67,7 +67,7 @@ t.test(
       "the command runs once for each state",
     );
     for (const { revision, keys } of written().slice(1))
-      t.equal(await client.getText("app/k0", { revision }), keys.k0);
+      t.equal(await client.getText("app/k0", { revision, timeoutMs: 60_000 }), keys.k0);
 
     watcher.kill("SIGSTOP");
     await apply(8);

@@ -157,7 +157,15 @@ export class QuestionExchange extends Exchange<Reply> {
     const { consistency } = this.#question;
     const isSequential = consistency?.level === "sequential";
     const latest = isSequential ? { ...consistency, token: this.context.calls.token } : consistency;
-    return requestOf(this.#question, id, timeoutMs, latest);
+    return requestOf(this.#remainder(timeoutMs), id, timeoutMs, latest);
+  }
+
+  /** The attempts of a long poll share its wait. Otherwise one that was lost would make the next outlast the timeout. */
+  #remainder(remainingMs: number): Question {
+    const question = this.#question;
+    if (question.kind !== "watch" || question.waitMs === 0) return question;
+    const spentMs = Math.max(0, Math.floor(this.timeoutMs - remainingMs));
+    return { ...question, waitMs: Math.max(1, question.waitMs - spentMs) };
   }
 
   settle(reply: Reply): void {

@@ -160,7 +160,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
       throughOutages(read, this.#source.timers, this.#stop.signal, (error, isFirst) => {
         if (!isFirst || this.#plan.onOutage === undefined) return;
         // A reader that knows of an outage learns of its end from the next event, so the node must not hold that back.
-        waitMs = 0;
+        // Without any wait, even a node that has no leader would answer.
+        waitMs = 1;
         this.#plan.onOutage(error);
       }),
     );

@@ -100,9 +100,13 @@ t.test("without a quorum, a live value says so, and starts only if that is allow
   const options = { key: "k", schema: z.number(), onError: (error: KvdError) => errors.push(error) };
   const running = await ended(client.live(options));
   await cluster.runFor(1000);
+  await ended(client.put("other", ""));
   for (const id of [1, 2]) node(id).host.pause();
-  await cluster.runFor(20_000);
-  t.match([running.isCurrent, running.value, errors], [false, 1, [{ failure: { retryable: true } }]]);
+  await cluster.runFor(30_000);
+  t.strictSame(
+    [running.isCurrent, running.value, errors.map(({ failure }) => failure.retryable)],
+    [false, 1, [true]],
+  );
   t.match(await ended(client.live(options)).catch((error) => error), { failure: { retryable: true } });
   const stale = await ended(client.live({ ...options, allowStale: true }));
   await cluster.runFor(1000);
@@ -114,6 +118,21 @@ t.test("without a quorum, a live value says so, and starts only if that is allow
   await ended(client.put("k", "2", { timeoutMs: 30_000 }));
   await cluster.runFor(10_000);
   for (const live of [running, stale]) t.strictSame([live.isCurrent, live.value], [true, 2]);
+});
+
+t.test("one frozen node is no outage", async (t) => {
+  const { client, ended, cluster, node } = virtualCluster(3);
+  await ended(client.put("k", "1", { timeoutMs: 30_000 }));
+  const errors: KvdError[] = [];
+  await ended(client.live({ key: "k", schema: z.number(), onError: (error) => errors.push(error) }));
+  // The freezes begin at different stages of a long poll.
+  for (let round = 0; round < 15; round++) {
+    await cluster.runFor(10_000 + 700 * round);
+    node(1 + (round % 3)).host.pause();
+    await cluster.runFor(13_000);
+    node(1 + (round % 3)).host.resume();
+  }
+  t.strictSame(errors, []);
 });
 
 t.test("a change to one key does not read the others again", async (t) => {
