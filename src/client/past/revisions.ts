@@ -9,6 +9,7 @@ import { wallMsOf } from "../arguments/past.ts";
 import type { Caller } from "../calls/caller.ts";
 import { type Share, sectionsOf, sharesOf } from "../calls/sections.ts";
 import type { PastPoint, RequestOptions, Revisions, RevisionsOptions } from "../options.ts";
+import { throughMoves } from "../ranges/ranges.ts";
 import type { Shards } from "../shards.ts";
 import { watchStart } from "../watches/revision-at.ts";
 import type { Mark, WatchPosition } from "../watches/watch-position.ts";
@@ -65,7 +66,7 @@ export async function revisionsAt(
 }
 
 /** The first revision after a time in each group, or its oldest one if its history begins later. */
-export async function firstRetainedAfter(
+export function firstRetainedAfter(
   source: PastSource,
   interval: KeyInterval,
   atMs: number,
@@ -78,10 +79,13 @@ export async function firstRetainedAfter(
       return { ...share, from: body.next };
     } catch (error) {
       const from = error instanceof KvdError && hasCode(error, "compacted") && error.failure.oldest;
-      return from ? { ...share, from } : throwMoved(error);
+      if (!from) throw error;
+      return { ...share, from };
     }
   };
-  return Promise.all((await layoutOf(source, interval, how)).flat().map(markOf));
+  return throughMoves(source.caller, how, async () =>
+    Promise.all((await layoutOf(source, interval, how)).flat().map(markOf)),
+  );
 }
 
 /** Avoids `instanceof`, which fails for a Date from another realm. */

@@ -59,22 +59,37 @@ export async function visitChanges(
   // A backup from before a restore cannot vouch for what this cluster did.
   const own = isOwn ? backup : undefined;
   const oldest = await historyStart(keys, period.sinceMs);
-  const handover = own && own.fromMs <= oldest.fromMs ? { marks: own.marks, fromMs: own.untilMs } : oldest;
-  const untilMs = handover === oldest ? Math.min(period.untilMs, oldest.fromMs) : period.untilMs;
-  await backup?.visit(keys, { ...period, untilMs }, (writes) =>
-    take(writes.filter((write) => isBefore(write, handover.marks))),
-  );
+  const isCovered = own !== undefined && (await beginsBy(keys, own, oldest));
+  const handover = isCovered ? { marks: own.marks, fromMs: own.untilMs } : oldest;
+  const untilMs = isCovered ? period.untilMs : Math.min(period.untilMs, oldest.fromMs);
+  let beforeLeftMs = handover.fromMs;
+  await backup?.visit(keys, { ...period, untilMs }, (writes) => {
+    const { saved = [], left = [] } = Object.groupBy(writes, (write) =>
+      isBefore(write, handover.marks) ? "saved" : "left",
+    );
+    for (const { time } of left) beforeLeftMs = Math.min(beforeLeftMs, (time?.getTime() ?? 0) - 1);
+    return take(saved);
+  });
   const interval = watchedInterval({ prefix: keys.root });
   let start = handover;
   for (let attempt = 0; !(await read(startAt(start.marks, interval), handover.marks)); attempt++) {
     if (attempt === ATTEMPTS_MAX) throw new KvdError(failure("compacted", "not_applied", OUTRUN));
     start = await historyStart(keys, period.sinceMs);
   }
-  const covered = (own?.spans ?? []).map((span) => ({
-    ...span,
-    untilMs: Math.min(span.untilMs, handover.fromMs),
-  }));
+  // If the history has advanced meanwhile, what the backup left to it may be missing.
+  const savedMs = start === handover ? handover.fromMs : beforeLeftMs;
+  const covered = (own?.spans ?? []).map((span) => ({ ...span, untilMs: Math.min(span.untilMs, savedMs) }));
   return gapsBetween([...covered, { fromMs: start.fromMs, untilMs: Number.POSITIVE_INFINITY }], period);
+}
+
+/** Whether the backup has no gap since the history's start. With shards, some groups retain changes from before that time. */
+async function beginsBy(
+  { client, root, signal }: Keys,
+  { fromMs }: DirectoryBackup,
+  oldest: Handover,
+): Promise<boolean> {
+  if (fromMs > oldest.fromMs) return false;
+  return areMarksPast(oldest.marks, await client.firstRetainedAfter(root, fromMs, { signal }));
 }
 
 /** False if the history no longer has the start. Changes before `saved` are left out. */

@@ -32,7 +32,7 @@ export function periodHistory(run: Run): Promise<ExitCode> {
   const wants = (key: Uint8Array): boolean => (isOneKey ? equalBytes(key, root) : hasPrefix(key, root));
   const period = { sinceMs: Math.max(2, since.getTime()), untilMs, wants };
   return withPrefixClient(run, async (client) => {
-    let [count, reason] = [0, "the history is compacted"];
+    let [count, reason] = [0, "the history of these keys begins later"];
     const gaps = await runJob(run, "nothing was changed", async (job, clearProgress) => {
       const keys = { ...job, client, root };
       // A wrong path must not go unnoticed until the day when the backup is needed.

@@ -3,6 +3,9 @@ import { join } from "node:path";
 import t, { type Test } from "tap";
 import type { KeyChange } from "../../../../src/client/replies.ts";
 import { pause } from "../../../../src/system/io/system-timers.ts";
+import type { DirectoryBackup } from "../../../../src/tools/history/backup.ts";
+import { visitChanges } from "../../../../src/tools/history/changes.ts";
+import { type Keys, type Taker, type Window, writeOf } from "../../../../src/tools/history/writes.ts";
 import { startCluster } from "../../../framework/clusters/test-cluster.ts";
 
 t.setTimeout(300_000);
@@ -50,6 +53,7 @@ for (const isSharded of [false, true])
 
       await kvadm("backup run --to @/backup");
       await kvadm("compact --history now --force");
+      await pause(5);
       const since = new Date().toISOString();
       await write("3");
       await client.delete("app/{a}/k");
@@ -95,7 +99,7 @@ t.test("a backup that is new, or has a gap, hides nothing that the cluster still
 });
 
 t.test("the history is listed from its oldest revision, not from the time at which it begins", async (t) => {
-  const { client, kvadm, write, history } = await setUp(t);
+  const { client, kvadm, from, write, history } = await setUp(t);
   // The writes of one batch have the same time.
   let pair: KeyChange[] = [];
   while (pair.length === 0) {
@@ -114,9 +118,59 @@ t.test("the history is listed from its oldest revision, not from the time at whi
 
   await kvadm("compact --history now");
   await write("1");
-  await kvadm("shard create app/ --groups 2");
+  await kvadm("backup run --to @/backup");
   await write("2");
-  t.match(await history("--prefix", ""), { values: /^2,2,12$/, gaps: 1 }, "each group has its own start");
+  await kvadm("shard create app/ --groups 2");
+  await write("3");
+  await kvadm("backup run --to @/backup");
+  t.match(await history("--prefix", ""), { values: /^3,3,123$/, gaps: 1 }, "each group has its own start");
+  t.match(await history("--prefix", "", ...from), { values: /^23,23,123$/, gaps: 1 }, "a backup only adds");
+});
+
+t.test("the start of the history is found while shards move", async (t) => {
+  const { client, kvadm, write } = await setUp(t);
+  await write("1");
+  let isMoving = true;
+  const search = async () => {
+    while (isMoving) await client.firstRetainedAfter("app/", 1, {});
+  };
+  const move = async () => {
+    for (const line of ["create app/ --groups 2", "rebalance app/ --groups 3", "merge app/"])
+      await kvadm(`shard ${line}`);
+  };
+  await Promise.all([t.resolves(search()), move().finally(() => (isMoving = false))]);
+});
+
+t.test("a change that is compacted while an overlapping backup is read is listed or named", async (t) => {
+  const { client, write } = await setUp(t);
+  const keys = { client, root: "app/", signal: new AbortController().signal, onProgress() {}, onNote() {} };
+  await write("0");
+  await client.compact((await client.put("other", "")).revision);
+  await write("1");
+  const { changes } = await client.changes({ prefix: "app/", from: 5 });
+  // The compaction falls between finding the oldest revision and finding its time.
+  const revisions = client.revisions.bind(client);
+  t.capture(client, "revisions", async (options) => {
+    await client.compact(7);
+    return revisions(options);
+  });
+  const backup = {
+    fromMs: Number.POSITIVE_INFINITY,
+    spans: [{ fromMs: 0, untilMs: Date.now() }],
+    visit: (_keys: Keys, _window: Window, take: Taker) => take(changes.map(writeOf)),
+  } as unknown as DirectoryBackup;
+  const listed: number[] = [];
+  const gaps = await visitChanges(
+    keys,
+    { sinceMs: 2, untilMs: Number.POSITIVE_INFINITY, wants: () => true },
+    async () => ({ backup, isOwn: true }),
+    async (writes) => void listed.push(...writes.map(({ revision }) => revision)),
+  );
+  const isNamed = (ms = 0) => gaps.some(({ fromMs, untilMs }) => fromMs <= ms && ms <= untilMs);
+  t.same(
+    changes.map(({ revision, time }) => listed.includes(revision) || isNamed(time?.getTime())),
+    [true, true],
+  );
 });
 
 t.test(
