@@ -102,7 +102,7 @@ export class Live<Value> implements AsyncIterable<Value> {
     return this.#invalid;
   }
 
-  /** False from about ten seconds into an outage until a node responds again, and once the updates have ended. */
+  /** False from five to ten seconds into an outage until a node responds again, and once the updates have ended. */
   get isCurrent(): boolean {
     return this.#outage === undefined && this.#end === undefined;
   }
