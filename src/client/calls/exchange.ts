@@ -160,12 +160,12 @@ export class QuestionExchange extends Exchange<Reply> {
     return requestOf(this.#remainder(timeoutMs), id, timeoutMs, latest);
   }
 
-  /** The attempts of a long poll share its wait. Otherwise one that was lost would make the next outlast the timeout. */
+  /** A repeated long poll must end before the timeout. It waits for the rest of its time, or for half of what remains. */
   #remainder(remainingMs: number): Question {
     const question = this.#question;
-    if (question.kind !== "watch" || question.waitMs === 0) return question;
-    const spentMs = Math.max(0, Math.floor(this.timeoutMs - remainingMs));
-    return { ...question, waitMs: Math.max(1, question.waitMs - spentMs) };
+    if (question.kind !== "watch") return question;
+    const waitMs = Math.ceil(Math.max(question.waitMs - (this.timeoutMs - remainingMs), remainingMs / 2));
+    return waitMs < question.waitMs ? { ...question, waitMs } : question;
   }
 
   settle(reply: Reply): void {

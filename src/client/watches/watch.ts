@@ -10,6 +10,9 @@ import type { WatchPlan, WatchSource } from "./watch-poll.ts";
 import { eventsOf, markMidDelete, pollPage } from "./watch-poll.ts";
 import { type Cursor, cursorAt, hasOneRevision, type Offset } from "./watch-position.ts";
 
+/** A reader learns of an outage's end from the next event. A poll without any wait would be answered even without a leader. */
+const OUTAGE_WAIT_MS = 1_000;
+
 /** Undefined once the watch has ended. */
 type Page = readonly WatchEvent[] | undefined;
 
@@ -159,9 +162,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     return this.#unlessEnded(
       throughOutages(read, this.#source.timers, this.#stop.signal, (error, isFirst) => {
         if (!isFirst || this.#plan.onOutage === undefined) return;
-        // A reader that knows of an outage learns of its end from the next event, so the node must not hold that back.
-        // Without any wait, even a node that has no leader would answer.
-        waitMs = 1;
+        waitMs = Math.min(waitMs, OUTAGE_WAIT_MS);
         this.#plan.onOutage(error);
       }),
     );
