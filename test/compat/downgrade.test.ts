@@ -21,6 +21,7 @@ const RELEASED = {
   "0.10.0": storedBy("0.10.0"),
   "0.11.0": storedBy("0.11.0"),
   "0.12.0": storedBy("0.12.0"),
+  "0.13.0": storedBy("0.13.0"),
 };
 
 const UNFINISHED: Load = {

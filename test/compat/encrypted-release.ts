@@ -16,6 +16,8 @@ import { addressOf, at, withoutTtl, withReleasedFiles } from "./released-files.t
  */
 interface Release {
   readonly format: number;
+  /** Given if it is above the floor, to which older clusters rise. */
+  readonly clusterVersion?: number;
   /** A key with three changes in the history; `app/item-3` by default. */
   readonly changedKey?: string;
   /** More than 1 if the release has left a gap in the backup. */
@@ -27,6 +29,8 @@ interface Release {
   /** The keys below `gone/` were deleted after this moment. */
   readonly beforeDelete: string;
   readonly goneKeys: readonly string[];
+  /** Other keys that changed between that moment and the snapshot, with their earlier values. */
+  readonly earlierValues?: Readonly<Record<string, string>>;
   readonly leaseId: string;
   /** What the first run of this version says when it continues the backup. */
   readonly nextBackup: { readonly stdout: RegExp; readonly stderr: RegExp };
@@ -79,7 +83,7 @@ export function opensWhole(t: Test, release: Release): Promise<void> {
       await release.checkMore(t, { client, withKey });
       await until(
         "the cluster version rises",
-        async () => (await client.status(first)).clusterVersion === CLUSTER_FLOOR,
+        async () => (await client.status(first)).clusterVersion === (release.clusterVersion ?? CLUSTER_FLOOR),
       );
       t.match(await admin(KVADM, "check"), { status: 0 });
     });
@@ -110,7 +114,13 @@ export function opensWhole(t: Test, release: Release): Promise<void> {
       );
       t.same(
         lines.filter((line) => !gone.includes(line)),
-        saved?.filter((line) => !line.includes('"gone/')),
+        saved
+          ?.filter((line) => !line.includes('"gone/'))
+          .map((line) => {
+            const { key } = JSON.parse(line);
+            const value = release.earlierValues?.[key];
+            return value === undefined ? line : JSON.stringify({ key, value });
+          }),
       );
     });
 

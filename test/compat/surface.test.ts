@@ -10,8 +10,8 @@ import * as library from "../../src/client/open.ts";
 import { openApiDocument } from "../../src/gateway/http-api/openapi.ts";
 import * as testing from "../../src/tools/dev/test-server.ts";
 
-/** A line for each verb, option, route, parameter and name of the library that 0.12.0 had. */
-const RELEASED = readFileSync("test/compat/surface-0.12.0.txt", "utf8").trimEnd().split("\n");
+/** A line for each verb, option, route, parameter and name of the library that 0.13.0 had. */
+const RELEASED = readFileSync("test/compat/surface-0.13.0.txt", "utf8").trimEnd().split("\n");
 
 type Paths = Record<string, Record<string, { parameters?: { in: string; name: string }[] }>>;
 
@@ -63,9 +63,5 @@ t.test("every command, option, route and name of the released versions still exi
   const gone = new Set(RELEASED);
   t.ok(gone.size > 2300);
   for await (const line of surface()) gone.delete(line);
-  // 0.12.0 listed this header, but refused it.
-  t.strictSame(
-    [...gone],
-    ["elections", "locks"].map((queue) => `parameter POST /v1/${queue}/{name} header:Idempotency-Key`),
-  );
+  t.strictSame([...gone], []);
 });

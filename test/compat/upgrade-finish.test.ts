@@ -49,7 +49,7 @@ t.test(
         };
         t.strictSame((await json("status")).upgrade, upgrade);
         for (const verb of ["status", "doctor", "upgrade status"])
-          t.match((await admin(KVADM, verb)).stdout, /any node can be downgraded to 0\.12\.0 until/, verb);
+          t.match((await admin(KVADM, verb)).stdout, /any node can be downgraded to 0\.13\.0 until/, verb);
         t.strictSame(await savedFormat("before.kvd"), [25, "0.12.0"]);
         t.match(await admin(KVADM, "upgrade finish"), {
           status: 2,
@@ -62,7 +62,7 @@ t.test(
       await t.test("a cluster restored from its snapshot is new, and starts fully upgraded", async (t) => {
         const restored = await files.restore("before.kvd", "127.40.0.4:7440");
         t.match(await restored(KVCLI, "put a b"), { status: 0 });
-        t.equal((await restored(KVADM, "upgrade status -o value")).stdout, "0.13.0\n");
+        t.equal((await restored(KVADM, "upgrade status -o value")).stdout, "0.14.0\n");
       });
 
       await t.test(
@@ -87,17 +87,17 @@ t.test(
 
       await t.test("finishing upgrades every directory and later snapshots, and is audited", async (t) => {
         t.match(await json("upgrade finish --yes"), { changed: true });
-        t.strictSame(await formats(), [26, 26, 26]);
-        t.match(readFileSync(files.path("n2.log"), "utf8"), /format_raised from=25 to=26/);
-        t.match((await admin(KVADM, "audit")).stdout, /admin .* finished the upgrade to 0\.13\.0/);
+        t.strictSame(await formats(), [27, 27, 27]);
+        t.match(readFileSync(files.path("n2.log"), "utf8"), /format_raised from=25 to=27/);
+        t.match((await admin(KVADM, "audit")).stdout, /admin .* finished the upgrade to 0\.14\.0/);
         t.match(await json("upgrade status"), {
-          cluster_version: "0.13.0",
+          cluster_version: "0.14.0",
           can_go_back_to: null,
           can_finish: false,
         });
         t.notMatch((await admin(KVADM, "doctor")).stdout, /upgrade/);
         t.match(await json("upgrade finish"), { changed: false });
-        t.strictSame(await savedFormat("after.kvd"), [26, "0.13.0"]);
+        t.strictSame(await savedFormat("after.kvd"), [27, "0.14.0"]);
         t.match(await admin(KVCLI, "put users/1/newer value"), { status: 0 });
         t.match(await admin(KVADM, "check"), { status: 0 });
       });

@@ -18,7 +18,8 @@ export const CLUSTER_0_8 = 5;
 export const CLUSTER_0_9 = 6;
 export const CLUSTER_0_12 = 7;
 export const CLUSTER_0_13 = 8;
-export const CLUSTER_LATEST = CLUSTER_0_13;
+export const CLUSTER_0_14 = 9;
+export const CLUSTER_LATEST = CLUSTER_0_14;
 /** The oldest release that may be a member. Earlier versions remain only in stored data. */
 export const CLUSTER_FLOOR = CLUSTER_0_12;
 
@@ -32,8 +33,20 @@ export const CLUSTER_VERSIONS = [
   CLUSTER_0_9,
   CLUSTER_0_12,
   CLUSTER_0_13,
+  CLUSTER_0_14,
 ] as const;
-const RELEASES = ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.8.0", "0.9.0", "0.12.0", "0.13.0"] as const;
+const RELEASES = [
+  "0.2.0",
+  "0.3.0",
+  "0.4.0",
+  "0.5.0",
+  "0.6.0",
+  "0.8.0",
+  "0.9.0",
+  "0.12.0",
+  "0.13.0",
+  "0.14.0",
+] as const;
 
 /**
  * Each rule that has changed, with the version that introduced it. The behavior without the rule has to stay, because an old

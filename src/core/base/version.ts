@@ -1,5 +1,5 @@
 /** The version that `--version` and `status` report. */
-export const VERSION = "0.13.0";
+export const VERSION = "0.14.0";
 
 /** Threads load their code at startup, by which time a package upgrade may have replaced it. */
 export function expectOwnVersion(workerData: { readonly version?: string } | undefined): void {

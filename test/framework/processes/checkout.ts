@@ -9,7 +9,7 @@ export const CACHE = join(REPOSITORY, "tmp/bench");
 export const CLIENT_LIBRARY = "build/src/client/open.js";
 
 /** The commit of the release that users upgrade from. */
-const PREVIOUS_RELEASE = "7aca1ac08";
+const PREVIOUS_RELEASE = "096c923fd";
 
 /**
  * Returns the directory of a built checkout. `name` is such a directory, a commit, or `previous` for the previous release.

@@ -72,7 +72,7 @@ t.test("a snapshot file round-trips, read in pieces of any size", async (t) => {
   t.ok(manifest.chunks >= 3);
   for (const pieceBytes of [1000, 4096, 65_536, file.length]) {
     const [first, ...rest] = read(file, pieceBytes);
-    t.same(comparable(first), comparable({ kind: "manifest", manifest, format: 26, savedMs: SAVED_MS }));
+    t.same(comparable(first), comparable({ kind: "manifest", manifest, format: 27, savedMs: SAVED_MS }));
     t.same(
       rest.map((item) => item.kind === "chunk" && item.index),
       chunks.map((_, at) => at),
@@ -97,6 +97,7 @@ t.test("a file has the layout and the format that the release of its cluster rea
     [2, 24, SAVED_MS],
     [2, 25, SAVED_MS],
     [2, 26, SAVED_MS],
+    [2, 27, SAVED_MS],
   ]);
 });
 
