@@ -74,7 +74,7 @@ function picturesOf(page, revision) {
   };
   const past = `past?at=config/&from=${revision}`;
   return {
-    changes: ["changes", () => see(".changes .before")],
+    changes: ["changes", () => see(".changes p a")],
     keys: [`keys?at=${KEY}`, () => see(".difference")],
     editor: [`keys?at=${KEY}`, edit],
     review: [`keys?at=${KEY}`, () => edit().then(() => click("text=Review"))],

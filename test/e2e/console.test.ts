@@ -5,6 +5,7 @@ import { formatToken, newToken, verifierOf } from "../../src/system/io/principal
 import { startCluster } from "../framework/clusters/test-cluster.ts";
 import { replay } from "../framework/etcd/recorded-kubernetes.ts";
 import { CHROMIUM, NO_CHROMIUM, openBrowser } from "../framework/processes/browser.ts";
+import { stepsOn } from "./console-page.ts";
 
 const MARKUP = "<img src=x onerror=alert(1)>";
 
@@ -22,15 +23,7 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   page.on("pageerror", ({ message }) => complaints.push(message));
   page.on("console", (message) => /^Failed to load/.test(message.text()) || complaints.push(message.text()));
   page.on("request", (request) => request.url().startsWith(url) || complaints.push(request.url()));
-  const see = (selector: string, hasText: string | RegExp) =>
-    page
-      .locator(selector, { hasText })
-      .first()
-      .waitFor()
-      .catch(async () => {
-        throw new Error(`no ${selector} has ${hasText}; the page says: ${await page.innerText("body")}`);
-      });
-  const click = (name: string) => page.getByRole("button", { name, exact: true }).press("Enter");
+  const { see, click, enter } = stepsOn(page);
   const press = async (...keys: readonly string[]) => {
     for (const key of keys) await page.keyboard.press(key);
   };
@@ -41,10 +34,6 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   const isTidy = async (view: string) => {
     const found = await page.evaluate("[document.documentElement.scrollWidth, document.images.length]");
     t.strictSame(found, [390, 0], `${view}: it fits a phone, and markup stays text`);
-  };
-  const enter = async (token: string) => {
-    await page.getByLabel("Token").fill(token);
-    await press("Enter");
   };
   const signIn = async (id: string, role: Role, prefix: string) => {
     const token = newToken(id);
@@ -81,8 +70,8 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await press("5");
   await see(".facts", /Keys1Size/);
   await page.goto(`${url}/#audit`);
-  await see(".hint", "Your token does not allow this");
-  t.equal(await page.locator("header a").last().innerText(), "Locks", "it has no tabs for an admin's views");
+  await see(".hint", "Not allowed");
+  t.equal(await page.locator("header a").last().innerText(), "Space", "it has no tabs that it may not use");
   for (const [method, path] of [
     ["PUT", "v1/kv/app/a"],
     ["GET", "console/kube/changes"],
@@ -164,7 +153,7 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await page.getByLabel("Prefix").fill("app/");
   await page.getByLabel("Time or revision").fill(`${deleted - 1}`);
   await press("Enter");
-  await see(".past li", /^deletedapp\/<img.*by writer.*\d\d:\d\d:\d\d$/);
+  await see(".past li", /^deletedapp\/<img.*by writer.*\d\d:\d\d:\d\dwas <img/);
   await isTidy("the past");
   await click("Restore…");
   await see("dialog li", /^put backapp\/<img/);
@@ -175,7 +164,7 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   t.strictSame([await stored(`app/${MARKUP}`), await stored("app/colour")], [MARKUP, "later"]);
   for (const wanted of [undefined, MARKUP]) {
     await click("Undo this restore…");
-    await click("Restore 1 key");
+    await click(wanted === undefined ? "Delete 1 key" : "Restore 1 key");
     await see("dialog h2", "Restored");
     t.strictSame([await stored(`app/${MARKUP}`), await stored("app/colour")], [wanted, "later"], "an undo");
   }
@@ -215,7 +204,7 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   const { revision } = await client.deleteRange({ prefix: "many/" });
   await press("p");
   await see("main", `${revision} changes, the last 200 shown`);
-  await see(".changes li", /deletedby adminmany\/0and 209 more keys: many\/1, /);
+  await see(".changes li", /by admin210 keys: 210 deleted Beforedeletedmany\/0.*and 190 more keys/);
   await see(".changes li", MARKUP);
   await isTidy("the changes");
 
@@ -304,6 +293,7 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await click("Replace the value");
   await closed();
   t.equal(await stored("text/value"), typed);
+  await see(".value", "data");
   await click("Edit");
   await press("Escape");
   await closed();
@@ -330,6 +320,7 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await click("Review");
   await see("dialog .warning", "already exists");
   await click("Back");
+  page.once("dialog", (question) => question.accept());
   await click("Cancel");
   await closed();
 
@@ -397,11 +388,11 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await page.goto(`${url}/#past?from=${added - 1}`);
   await see("h1", "All keys");
   await click("Restore…");
-  await see("dialog .primary[aria-disabled=true]", "Restore 1 key");
-  await click("Restore 1 key");
+  await see("dialog .primary[aria-disabled=true]", "Delete 1 key");
+  await click("Delete 1 key");
   await page.getByLabel("I entered no prefix").check();
   t.equal(await stored("jobs/e"), "new");
-  await click("Restore 1 key");
+  await click("Delete 1 key");
   await see("dialog h2", "Restored");
   t.equal(await stored("jobs/e"), undefined);
   await press("Escape");
@@ -411,11 +402,11 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   const held = await client.lock("nightly", { value: "db1" });
   const waiting = client.lock("nightly", { value: "db2" });
   await page.goto(`${url}/#locks`);
-  await see("[aria-label=Locks] tr", /admin holds db1\s*admin waits db2/);
+  await see("[aria-label=Locks] tr", /db1 holds as admin\s*db2 waits as admin/);
   await held.release();
   await (await waiting).release();
 
-  // A token with several prefixes has all of them, and a write to a read-only one is plainly refused.
+  // A token with several prefixes has all of them.
   await client.putAll(["cart/item", "conf/item", "stock/item"].map((key) => [key, "1"] as const));
   const shop = newToken("shop");
   const bytes = (text: string) => new TextEncoder().encode(text);
@@ -436,18 +427,11 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   t.strictSame(await page.locator(".entry").allInnerTexts(), ["cart/", "conf/", "stock/"]);
   await page.getByLabel("Search keys").fill("item");
   await see("[aria-label=Matches]", "cart/itemconf/itemstock/item");
-  await page.goto(`${url}/#keys?at=conf/item`);
-  await click("Edit");
-  await click("Review");
-  await click("Replace the value");
-  await see("dialog [role=alert]", "Nothing was written");
-  await click("Back");
-  await click("Cancel");
   await page.goto(`${url}/#space`);
   await page.getByRole("link", { name: "stock/" }).press("Enter");
   await see("h1", "stock/");
 
-  // Every HTTP client learns that, unless an earlier attempt may still have been permitted.
+  // An HTTP client learns that a refused write was not applied, unless an earlier attempt may still have been permitted.
   const refusalOf = async (key: string) => {
     const headers = { Authorization: `Bearer ${formatToken(shop)}`, "Idempotency-Key": key };
     return (await fetch(`${url}/v1/kv/${key}`, { method: "PUT", headers, body: "2" })).json();
@@ -456,7 +440,7 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   const narrowed = { role: "read-write", prefix: bytes("cart/"), grants: [] } as const;
   await client.changeAccess({ kind: "set-rights", id: "shop", ...narrowed });
   await page.goto(`${url}/#keys?at=stock/item`);
-  await see("[role=alert]", "may access only");
+  await see("[role=alert]", "your token may read only the keys below cart/");
   t.match(await refusalOf("stock/item"), { status: 403, outcome: "unknown" });
 
   // Without its node, the page claims no health, and leads to the other members.

@@ -1,58 +1,15 @@
-import { spawnSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
-import { connect } from "node:net";
-import { join } from "node:path";
+import { readFileSync } from "node:fs";
 import type { BrowserContext } from "playwright-core";
 import t, { type Test } from "tap";
-import { freePorts } from "../../src/tools/dev/ports.ts";
 import { startCluster } from "../framework/clusters/test-cluster.ts";
-import { CHROMIUM, openBrowser } from "../framework/processes/browser.ts";
+import { openBrowser } from "../framework/processes/browser.ts";
 import { childrenOf } from "../framework/processes/process-usage.ts";
-import { endChild, startChild } from "../framework/processes/processes.ts";
-import { REPOSITORY } from "../framework/repository.ts";
-import { tempDirectory } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
+import { skipWithout, startBehindProxies, startProxy } from "./proxy.ts";
 
-type Proxy = "nginx" | "haproxy";
-
-/** Debian has both in /usr/sbin. */
-const env = { ...process.env, PATH: `${process.env["PATH"]}:/usr/sbin` };
-const missing = [
-  ...["nginx", "haproxy"].filter((name) => spawnSync(name, ["-v"], { env }).status !== 0),
-  ...(CHROMIUM ? [] : ["chromium"]),
-];
-const skip = missing.length > 0 && `not installed: ${missing.join(", ")}`;
+const skip = skipWithout("nginx", "haproxy");
 const browser = skip ? undefined : await openBrowser();
 t.teardown(() => browser?.close());
-
-/** Starts a proxy on a free port of loopback, and returns that address. */
-async function startProxy(t: Test, proxy: Proxy, configure: (address: string) => string): Promise<string> {
-  const directory = tempDirectory(t);
-  const [port = 0] = await freePorts(1, "tcp");
-  const address = `127.0.0.1:${port}`;
-  const file = join(directory, "proxy.conf");
-  const paths = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(
-    (kind) => `${kind}_temp_path ${directory}/${kind};`,
-  );
-  const nginx = `daemon off; master_process off; pid ${directory}/pid; events {} http { access_log off; ${paths.join(" ")}`;
-  writeFileSync(
-    file,
-    proxy === "nginx" ? `${nginx}\n${configure(address)}}` : `global\n  maxconn 100\n${configure(address)}\n`,
-  );
-  const flags = proxy === "nginx" ? ["-e", join(directory, "log"), "-c", file] : ["-db", "-f", file];
-  const child = startChild([proxy, ...flags], { stdio: ["ignore", "ignore", "pipe"], env });
-  t.teardown(() => endChild(child));
-  let errors = "";
-  child.stderr?.on("data", (text) => (errors += text));
-  await until(`${proxy} listens`, async () => {
-    if (child.exitCode !== null) throw new Error(`${proxy} has exited: ${errors}`);
-    const socket = connect(port, "127.0.0.1");
-    return new Promise<boolean>((resolve) =>
-      socket.on("connect", () => resolve(true)).on("error", () => resolve(false)),
-    ).finally(() => socket.destroy());
-  });
-  return address;
-}
 
 /** A browser profile that trusts any certificate, because the admin's stands in for that of a site. */
 async function openProfile(t: Test, extraHTTPHeaders = {}): Promise<BrowserContext> {
@@ -138,32 +95,7 @@ t.test(
   "an EventSource outlasts an outage, directly and behind the manual's configurations",
   { skip },
   async (t) => {
-    // On loopback, a node uses TLS only if it is given a certificate.
-    const dir = join(tempDirectory(t), "nodes");
-    const startArguments = ["--http-tls-cert", "--http-tls-key"].flatMap((flag) => [
-      flag,
-      join(dir, "n1/tls.pem"),
-    ]);
-    const cluster = await startCluster(t, {
-      dir,
-      nodes: 2,
-      hasHttp: true,
-      isEncrypted: true,
-      startArguments,
-    });
-    t.match(await cluster.kvadm("cert", "renew", "--host", "kvd.internal"), { status: 0 });
-    const nodes = cluster.urls().map((url) => new URL(url).host);
-    const { authority = "", admin = "" } = cluster.certificateFiles ?? {};
-    const manual = readFileSync(join(REPOSITORY, "docs/guides/http.md"), "utf8");
-    const fromManual = (proxy: Proxy) =>
-      startProxy(t, proxy, (address) =>
-        (new RegExp(`\`\`\`${proxy}\\n([^\`]*)`).exec(manual)?.[1] ?? "")
-          .replace(/.*10\.0\.0\.3.*\n/, "")
-          .replaceAll(/10\.0\.0\.(\d):7480/g, (_, number) => nodes[number - 1] ?? "")
-          .replace(/:?443/, address)
-          .replaceAll("/etc/proxy/site.pem", admin)
-          .replaceAll("/etc/proxy/ca.crt", authority),
-      );
+    const { cluster, nodes, fromManual } = await startBehindProxies(t, 2);
     const hosts = [nodes[0], await fromManual("nginx"), await fromManual("haproxy")];
     const authorization = `Bearer ${readFileSync(cluster.keyFile ?? "", "utf8").trim()}`;
     const profile = await openProfile(t, { authorization });

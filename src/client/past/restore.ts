@@ -154,9 +154,13 @@ export class Restore {
         continue;
       }
       const { difference } = step;
-      since ??= (await Diff.of(restore.#source, { ...compared, from: restore.seen })).differences(false);
-      next ??= await since.next();
-      while (!next.done && compareBytes(next.value.key, difference.key) < 0) next = await since.next();
+      try {
+        since ??= (await Diff.of(restore.#source, { ...compared, from: restore.seen })).differences(false);
+        next ??= await since.next();
+        while (!next.done && compareBytes(next.value.key, difference.key) < 0) next = await since.next();
+      } catch (error) {
+        throw error instanceof KvdError ? unfinished(error, true) : error;
+      }
       if (!next.done && isRestoredBy(principal, difference, next.value)) {
         restore.#written.add(ownerOf(restore.#source.caller.map, difference.key), next.value.revision);
         yield { action: difference.before === undefined ? "delete" : "put", difference };

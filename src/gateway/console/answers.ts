@@ -1,5 +1,5 @@
 import { equalBytes, prefixEnd } from "../../core/base/bytes.ts";
-import { escaped, fromBase64 } from "./bytes-text.ts";
+import { fromBase64, keyLabel } from "./bytes-text.ts";
 import type {
   AuditRow,
   Author,
@@ -93,7 +93,7 @@ export function pastKeyOf(row: Differing): PastKey {
 export function restorationOf(plan: Planned): PlanReport {
   const steps = plan.steps.map(({ action, kind, reason, ...step }): PlanReport["steps"][number] => ({
     action: action === "put" && kind === "changed" ? "overwrite" : action,
-    name: escaped(bytesIn(step, "key")),
+    name: keyLabel(bytesIn(step, "key")),
     detail: reason && (REASONS[reason] ?? reason),
   }));
   steps.sort((left, right) => STEP_ORDER.indexOf(left.action) - STEP_ORDER.indexOf(right.action));

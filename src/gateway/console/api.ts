@@ -23,6 +23,7 @@ import {
 } from "./answers.ts";
 import { contains, escaped, toBase64, unescaped } from "./bytes-text.ts";
 import { formatNumber } from "./format.ts";
+import { ALL_KEYS, below, demand, isBefore, type KeyRange, only, partsWithin } from "./key-ranges.ts";
 import type {
   AuditRow,
   Contender,
@@ -36,7 +37,6 @@ import type {
 } from "./listings.ts";
 import { mapped, merged, type Pages } from "./pages.ts";
 import { ApiError, type Problem, problemOf, refusal, UNREACHABLE } from "./problem.ts";
-import { ALL_KEYS, isBefore, type KeyRange, partsBelow } from "./readable.ts";
 import type {
   ClusterReport,
   HistoryReport,
@@ -46,6 +46,8 @@ import type {
   TimelineEnd,
   TimelineReport,
 } from "./reports.ts";
+
+export const KUBERNETES_KEYS = below(unescaped(REGISTRY));
 
 const SLASH = 0x2f;
 const TREE_PAGE_KEYS = 200;
@@ -150,7 +152,7 @@ export class Api {
   readonly #headers: Readonly<Record<string, string>>;
   readonly #readable: readonly KeyRange[];
 
-  /** `base` is the address of the page. The tree and the search cover only the `readable` keys. */
+  /** `base` is the address of the page. The tree and the search cover only the `readable` keys, and other reads refuse the rest. */
   constructor(base: string, token: string | undefined, readable = ALL_KEYS) {
     this.#base = base;
     this.#readable = readable;
@@ -173,7 +175,7 @@ export class Api {
   async *children(prefix: Uint8Array): Pages<FolderItem> {
     // Several ranges may lie in one folder.
     let listed: Uint8Array | undefined;
-    for (const { start: first, end } of partsBelow(this.#readable, prefix)) {
+    for (const { start: first, end } of partsWithin(this.#readable, below(prefix))) {
       const from = (start: Uint8Array) =>
         pathOf("/v1/kv", { start, end, keys_only: true, limit: TREE_PAGE_KEYS });
       let path: string | null = from(first);
@@ -193,7 +195,7 @@ export class Api {
   }
 
   async *keys(prefix: Uint8Array): Pages<Uint8Array> {
-    for (const part of partsBelow(this.#readable, prefix)) {
+    for (const part of partsWithin(this.#readable, below(prefix))) {
       const path = pathOf("/v1/kv", { ...part, keys_only: true, limit: SCAN_PAGE_KEYS });
       for await (const items of this.#pages(path, "items")) yield items.map((item) => bytesIn(item, "key"));
     }
@@ -219,7 +221,7 @@ export class Api {
 
   /** The keys below `root` that start with the text, which needs no scan, followed by case-insensitive substring matches. */
   async *search(root: Uint8Array, text: string): Pages<Uint8Array> {
-    const typed = unescaped(text);
+    const typed = new TextEncoder().encode(text);
     const prefix = startsWith(typed, root) ? typed : concatBytes([root, typed]);
     yield* this.keys(prefix);
     for await (const keys of this.keys(root))
@@ -228,9 +230,10 @@ export class Api {
 
   /** Undefined if there is no such key. The value is fetched only if it differs from `known`. */
   async get(key: Uint8Array, known?: Stored): Promise<Stored | undefined> {
+    demand("read", this.#readable, only(key));
     // The viewer may be allowed to read a key, but not the longer keys that start with it.
-    const part = partsBelow(this.#readable, key).find(({ start }) => equalBytes(start, key));
-    const range = { start: key, end: part?.end ?? prefixEnd(key) };
+    const part = partsWithin(this.#readable, below(key))[0];
+    const range = { start: key, end: part?.end };
     const path = pathOf("/v1/kv", { ...range, limit: 1, keys_only: known !== undefined });
     const [item] = (await this.#json<Listing<"items">>(path)).items;
     if (item === undefined || !equalBytes(bytesIn(item, "key"), key)) return undefined;
@@ -275,6 +278,7 @@ export class Api {
 
   /** Like `watch`, but starts a few revisions in the past if it can. */
   async *watchRecent(prefix: Uint8Array, signal: AbortSignal): AsyncGenerator<Watched> {
+    demand("read", this.#readable, below(prefix));
     const path = pathOf("/v1/kv", { prefix, limit: 1, keys_only: true });
     const { revision } = await this.#json<{ revision: number }>(path);
     let isBegun = false;
@@ -315,10 +319,11 @@ export class Api {
   }
 
   /** The keys below a prefix that have changed, in ascending order. Optionally includes unchanged keys. */
-  past(prefix: Uint8Array, from: Date | string, withUnchanged: boolean): Pages<PastKey> {
+  async *past(prefix: Uint8Array, from: Date | string, withUnchanged: boolean): Pages<PastKey> {
+    demand("read", this.#readable, below(prefix));
     const path = pathOf("/v1/diff", { prefix, from, limit: LIST_PAGE_ROWS });
     const differing = mapped(this.#pages<"differences", Differing>(path, "differences"), pastKeyOf);
-    if (!withUnchanged) return differing;
+    if (!withUnchanged) return yield* differing;
     const then = pathOf("/v1/kv", {
       prefix,
       [from instanceof Date ? "at" : "revision"]: from,
@@ -327,7 +332,7 @@ export class Api {
     const all = mapped(this.#pages(then, "items"), (item) =>
       pastKeyOf({ ...item, kind: "unchanged", before: item, after: item }),
     );
-    return merged(differing, all);
+    yield* merged(differing, all);
   }
 
   /** Read-only. A large folder can be slow, so there is no timeout; use `signal` to cancel. */
@@ -345,11 +350,12 @@ export class Api {
     for await (const keys of this.keys(prefix)) yield keys.map((key) => escaped(key.subarray(prefix.length)));
   }
 
-  timeline(
+  async timeline(
     filter: { object: string | undefined; namespace: string | undefined; all: boolean; since_ms: number },
     end: TimelineEnd | undefined,
     opening: Opening,
   ): Promise<TimelineReport> {
+    demand("read", this.#readable, KUBERNETES_KEYS);
     return this.#json(
       pathOf("/console/kube/changes", { ...filter, last: end?.last, until_ms: end?.untilMs }),
       optionsOf(opening),
@@ -372,6 +378,7 @@ export class Api {
     wanted: { prefix: Uint8Array; separator: Uint8Array; keys: boolean },
     signal: AbortSignal,
   ): Promise<Space> {
+    demand("read", this.#readable, below(wanted.prefix));
     return spaceOf(
       await this.#json(pathOf("/v1/usage", { ...wanted, depth: 1, limit: LIST_PAGE_ROWS }), { signal }),
     );
@@ -490,9 +497,9 @@ function inPath(name: Uint8Array): string {
   return toHex(name).replace(/../g, "%$&");
 }
 
-function restorePath({ prefix, from, scope, only }: Restore, seen: string | undefined): string {
+function restorePath({ scope, ...wish }: Restore, seen: string | undefined): string {
   const kept = { keep_new: scope === "existed", if_absent: scope === "deleted" };
-  return pathOf("/v1/restore", { prefix, from, ...kept, only, seen, all: prefix.length === 0 });
+  return pathOf("/v1/restore", { ...wish, ...kept, seen, all: wish.prefix.length === 0 });
 }
 
 /** The key itself, or the folder directly below `prefix` that holds it. */

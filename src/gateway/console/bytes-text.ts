@@ -9,15 +9,13 @@ const UNREADABLE = new RegExp(
   String.raw`[\p{Cc}\p{Zl}\p{Zp}\ufffd]|(?!${SPELLING})\p{Cf}|(?<!\P{ASCII})\p{Cf}(?!\P{ASCII})`,
   "gu",
 );
-/** A text area would drop a carriage return, and shows no other control character. */
-const UNEDITABLE = /[^\P{Cc}\n\t]/gu;
 const LATIN1 = Array.from({ length: 256 }, (_, byte) => String.fromCharCode(byte));
 const HEX = LATIN1.map((_, byte) => `\\x${toHex(Uint8Array.of(byte))}`);
 const ESCAPES = LATIN1.map((character, byte) =>
   /[ -~]/.test(character) ? character.replace("\\", "\\\\") : HEX[byte],
 );
 
-/** A value in human-readable form. */
+/** A key or a value in human-readable form. */
 export interface ValueText {
   readonly text: string;
   /** Whether `\xHH` stands for a byte. Otherwise backslashes are literal. */
@@ -45,18 +43,29 @@ export function valueText(bytes: Uint8Array, mustEscape = false): ValueText {
   };
 }
 
-/** A value for a text area. Its only escape is `\xHH`, so that the backslashes of JSON or of a path mean themselves. */
+/** A key as it would be typed. It is escaped only if it is not printable. */
+export function keyText(bytes: Uint8Array): ValueText {
+  const text = decoder.decode(bytes);
+  const isEscaped = text.search(UNREADABLE) !== -1;
+  return { text: isEscaped ? escaped(bytes) : text, isEscaped };
+}
+
+/** The inverse of `keyText`. */
+export function keyBytes({ text, isEscaped }: ValueText): Uint8Array {
+  return isEscaped ? unescaped(text) : encoder.encode(text);
+}
+
+/** A key for display. Use `escaped` where two keys must never have the same text. */
+export function keyLabel(bytes: Uint8Array): string {
+  return keyText(bytes).text;
+}
+
+/** A value for a text area. It is escaped only if it is not UTF-8, and then its only escape is `\xHH`. */
 export function editableText(bytes: Uint8Array): ValueText {
   const text = utf8Of(bytes);
-  if (text !== undefined && text.search(UNEDITABLE) === -1) return { text, isEscaped: false };
-  const literal = (text ?? spelled(bytes, LATIN1)).replace(/\\(?=x[0-9a-fA-F]{2})/g, hexOf);
-  return {
-    text:
-      text === undefined
-        ? literal.replace(/[^\n\t -~]/g, (byte) => HEX[byte.charCodeAt(0)] ?? "")
-        : literal.replace(UNEDITABLE, hexOf),
-    isEscaped: true,
-  };
+  if (text !== undefined) return { text, isEscaped: false };
+  const literal = spelled(bytes, LATIN1).replace(/\\(?=x[0-9a-fA-F]{2})/g, hexOf);
+  return { text: literal.replace(/[^\n\t -~]/g, (byte) => HEX[byte.charCodeAt(0)] ?? ""), isEscaped: true };
 }
 
 /** The inverse of `editableText`. */
@@ -66,7 +75,7 @@ export function valueBytes({ text, isEscaped }: ValueText): Uint8Array {
 
 /** Whether a key contains the text, as it is stored or as it is shown, in any case. */
 export function contains(key: Uint8Array, text: string): boolean {
-  return [decoder.decode(key), escaped(key)].some((form) => form.toLowerCase().includes(text.toLowerCase()));
+  return [decoder.decode(key), keyLabel(key)].some((form) => form.toLowerCase().includes(text.toLowerCase()));
 }
 
 /** A single-line preview of a value. It does not retain the full value in memory. */

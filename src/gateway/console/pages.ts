@@ -8,6 +8,12 @@ export async function* mapped<From, To>(pages: Pages<From>, convert: (row: From)
   for await (const page of pages) yield page.map(convert);
 }
 
+export async function firstOf<Item>(pages: Pages<Item>, count: number): Promise<readonly Item[]> {
+  const items: Item[] = [];
+  for await (const page of pages) if (items.push(...page) >= count) break;
+  return items.slice(0, count);
+}
+
 /** Merges two lists sorted by key. If a key is in both, the first list wins. */
 export async function* merged(first: Pages<PastKey>, second: Pages<PastKey>): Pages<PastKey> {
   const sides = [first, second].map((pages) => ({ pages, rows: [] as readonly PastKey[], isDone: false }));

@@ -37,3 +37,15 @@ export function problemOf(error: unknown): Problem {
   if (error instanceof KvdError) return refusal(error.failure.message).problem;
   return error instanceof ApiError ? error.problem : UNREACHABLE;
 }
+
+/**
+ * Says what the failed attempts of a write have left behind. Once an outcome is unknown, a later refusal does not prove
+ * that nothing was written.
+ */
+export function failureText(attempts: readonly Problem[], uncertainty: string): string | undefined {
+  const last = attempts.at(-1);
+  if (last === undefined) return undefined;
+  if (attempts.every(({ outcome }) => outcome === "not_applied"))
+    return `Nothing was written: ${last.detail}`;
+  return `${uncertainty}: ${last.detail}. It is safe to press the button again.`;
+}

@@ -4,11 +4,18 @@ export interface SessionReport {
   readonly version: string;
   /** Undefined where no token is needed. */
   readonly principal: string | undefined;
-  readonly mayWrite: boolean;
+  /** The node's wall clock when it answered. */
+  readonly wallMs: number;
   /** Whether the viewer may see the load, the audit trail and the principals. */
   readonly isAdmin: boolean;
-  /** The ranges that the viewer may read, sorted by their start. They may overlap. */
-  readonly readable: readonly { readonly startHex: string; readonly endHex: string | undefined }[];
+  /** Sorted by their start. The ranges may overlap. */
+  readonly readable: readonly RangeReport[];
+  readonly writable: readonly RangeReport[];
+}
+
+export interface RangeReport {
+  readonly startHex: string;
+  readonly endHex: string | undefined;
 }
 
 /** A snapshot of the cluster's status. Its metrics are undefined while there is no leader. */

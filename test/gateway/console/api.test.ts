@@ -6,9 +6,9 @@ import type { Client } from "../../../src/client/client.ts";
 import { toHex } from "../../../src/core/base/bytes.ts";
 import { Api, type Watched, type Write } from "../../../src/gateway/console/api.ts";
 import { escaped, unescaped } from "../../../src/gateway/console/bytes-text.ts";
+import { prefixesOf, rangesOf } from "../../../src/gateway/console/key-ranges.ts";
 import type { Pages } from "../../../src/gateway/console/pages.ts";
 import { problemOf } from "../../../src/gateway/console/problem.ts";
-import { prefixesOf, readableRanges } from "../../../src/gateway/console/readable.ts";
 import { ConsoleService } from "../../../src/gateway/process/console/console-service.ts";
 import { SystemTimers } from "../../../src/system/io/system-timers.ts";
 import { withSharedCluster } from "../../framework/clusters/shared-cluster.ts";
@@ -41,6 +41,7 @@ t.test("the tree skips the contents of a folder, and a search finds keys on any 
     const found = async (root: string, text: string) =>
       (await all(api.search(unescaped(root), text))).flat().map(escaped);
     t.strictSame(await found("", "zed"), ["zed", "a/Zed"]);
+    t.strictSame(await found("", "\\x7aed"), [], "typed text has no escapes");
     t.strictSame(await found("", "/x"), ["\\xff/x"]);
     t.strictSame(await found("a/", "zed"), ["a/Zed"]);
   }),
@@ -57,7 +58,7 @@ t.test("the tree and a search cover all readable ranges, and list each folder on
       { startHex: hex("a/z/"), endHex: hex("a/z0") },
       { startHex: hex("c1"), endHex: hex("c1\\x00") },
     ];
-    const ranges = readableRanges({ readable });
+    const ranges = rangesOf(readable);
     t.strictSame(prefixesOf(ranges).map(escaped), ["a/x/", "a/z/"]);
     const api = new Api(cluster.urls()[0]!, undefined, ranges);
     const level = async (prefix: string) =>
@@ -184,7 +185,7 @@ t.test("a heartbeat does not move the cursor of a watch", async (t) => {
 
 t.test("a plain cluster reports all members without a token", (t) =>
   withApi(async (api) => {
-    t.match(await api.session(), { node: "n1", mayWrite: true });
+    t.match(await api.session(), { node: "n1", writable: [{ startHex: "" }] });
     t.strictSame(
       (await api.cluster()).members.map(({ name }) => name),
       ["n1", "n2", "n3"],

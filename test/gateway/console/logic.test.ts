@@ -4,6 +4,8 @@ import {
   editableText,
   escaped,
   excerpt,
+  keyBytes,
+  keyText,
   unescaped,
   valueBytes,
   valueText,
@@ -11,9 +13,12 @@ import {
 import { difference } from "../../../src/gateway/console/difference.ts";
 import { exactTime, findingsText } from "../../../src/gateway/console/format.ts";
 import { indentedJson } from "../../../src/gateway/console/indented-json.ts";
+import { below, covers, rangesOf } from "../../../src/gateway/console/key-ranges.ts";
+import { withLineEnds } from "../../../src/gateway/console/line-ends.ts";
 import { pastPoint, pastTime } from "../../../src/gateway/console/past-point.ts";
 import { axisEnd, shapesOf } from "../../../src/gateway/console/plot-shapes.ts";
-import { problemOf } from "../../../src/gateway/console/problem.ts";
+import { failureText, problemOf, refusal, UNREACHABLE } from "../../../src/gateway/console/problem.ts";
+import { changeExcerpts } from "../../../src/gateway/console/value-excerpt.ts";
 import { parseKey } from "../../../src/system/text/key-text.ts";
 import { fc } from "../../framework/fast-check.ts";
 
@@ -27,9 +32,12 @@ t.test("any bytes survive being shown and edited, and kvcli reads the same escap
   const awkward = ["\\", "x0a", "x", "\n", "\r", "é", "\ufeff", "\u202e", "\u200d", "\ufffd"].map(bytes);
   const pieces = fc.array(fc.oneof(fc.constantFrom(...awkward), fc.uint8Array({ maxLength: 1 })));
   const survives = (given: Uint8Array) =>
-    [unescaped(escaped(given)), parseKey(escaped(given), "escaped"), valueBytes(editableText(given))].every(
-      (back) => equalBytes(back, given),
-    );
+    [
+      unescaped(escaped(given)),
+      parseKey(escaped(given), "escaped"),
+      valueBytes(editableText(given)),
+      keyBytes(keyText(given)),
+    ].every((back) => equalBytes(back, given));
   await fc.assert(fc.property(pieces.map(concatBytes), survives), { numRuns: 1_000 });
   t.equal(escaped(bytes("a\u202eb")), "a\\xe2\\x80\\xaeb", "nothing invisible is shown as it is");
   t.strictSame(valueText(bytes("a\r\nb")), { text: "a\\x0d\nb", isEscaped: true });
@@ -44,14 +52,43 @@ t.test("text stays readable, and a typed backslash is stored as it is", async (t
   t.equal(escaped(bytes("é\0")), "é\\x00", "only the unprintable character is escaped");
   t.equal(escaped(bytes("a\u200db")), "a\\xe2\\x80\\x8db", "a joiner cannot hide between letters");
   t.strictSame(editableText(bytes("\ufeffé\\x00")), { text: "\ufeffé\\x00", isEscaped: false });
-  const { text, isEscaped } = editableText(bytes("é\\x00\r\n"));
-  t.equal(text, "é\\x5cx00\\x0d\n");
-  t.strictSame(valueBytes({ text: `${text}"C:\\\\data"`, isEscaped }), bytes('é\\x00\r\n"C:\\\\data"'));
+  t.strictSame(editableText(bytes("é\\x00\r\n\0")), { text: "é\\x00\r\n\0", isEscaped: false });
+  const { text, isEscaped } = editableText(Uint8Array.of(0xff, ...bytes("\\x00\r\n")));
+  t.equal(text, "\\xff\\x5cx00\\x0d\n");
+  t.strictSame(valueBytes({ text: '"C:\\\\data"', isEscaped }), bytes('"C:\\\\data"'));
+});
+
+t.test("an edited line keeps its end, and a new line gets the usual one", async (t) => {
+  const texts = fc.array(fc.constantFrom("a", "b", "\r", "\n")).map((parts) => parts.join(""));
+  await fc.assert(fc.property(texts, (text) => withLineEnds(text.replace(/\r\n?/g, "\n"), text) === text));
+  t.equal(withLineEnds("new\na\nB\nc\nd\n", "a\r\nb\nc\r\nd"), "new\r\na\r\nB\nc\r\nd\r\n");
+  t.equal(withLineEnds("b\nc\nd\n", "a\nb\rc\n"), "b\rc\nd\n");
+});
+
+t.test("grants that touch cover a prefix together, and an etcd role can cover all keys", async (t) => {
+  const halves = [
+    { startHex: "61", endHex: "6180" },
+    { startHex: "6180", endHex: "62" },
+  ];
+  t.ok(covers(rangesOf(halves), below(bytes("a"))));
+  t.notOk(covers(rangesOf(halves.slice(1)), below(bytes("a"))));
+  t.ok(covers(rangesOf([{ startHex: "00", endHex: undefined }]), below(bytes(""))));
+});
+
+t.test("a refusal means that nothing was written, unless an earlier attempt got no answer", async (t) => {
+  const { problem } = refusal("refused");
+  t.equal(failureText([problem], "Maybe"), "Nothing was written: refused");
+  t.match(failureText([UNREACHABLE, problem], "Maybe"), /^Maybe: refused/);
 });
 
 t.test("an excerpt is one line that ends between characters", async (t) => {
   t.equal(excerpt(bytes("a\nb€c"), 5), "a b…");
   t.equal(excerpt(bytes("abc"), 3), "abc");
+});
+
+t.test("the excerpts of a change show it, even far into a value", async (t) => {
+  const [before, after] = ["1", "2"].map((port) => bytes(`${"€".repeat(100)} port ${port}`));
+  t.match(changeExcerpts({ before, after }), { before: /^…€+ port 1$/, after: /^…€+ port 2$/ });
 });
 
 t.test("indenting JSON moves only white space", async (t) => {

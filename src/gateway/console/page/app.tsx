@@ -1,8 +1,9 @@
 import type { VNode } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { REGISTRY } from "../../../tools/kube/objects/names.ts";
-import { escaped } from "../bytes-text.ts";
-import { findingsText, timeOfDay } from "../format.ts";
+import { KUBERNETES_KEYS } from "../api.ts";
+import { escaped, keyLabel } from "../bytes-text.ts";
+import { findingsText, timeText } from "../format.ts";
+import { covers, coversAll } from "../key-ranges.ts";
 import type { ClusterReport } from "../reports.ts";
 import { ChangesView } from "./changes-view.tsx";
 import { ClusterView } from "./cluster/cluster-view.tsx";
@@ -16,9 +17,10 @@ import { PrincipalsView } from "./lists/principals-view.tsx";
 import { SpaceView } from "./lists/space-view.tsx";
 import { Notice } from "./notice.tsx";
 import { PastView } from "./past/past-view.tsx";
-import { type Polled, useAnswer, usePoll } from "./polling.ts";
+import { type Contact, ContactContext, type Polled, useAnswer, usePoll } from "./polling.ts";
 import { ADMIN_VIEWS, linkTo, type Route, useRoute, VIEWS } from "./route.ts";
 import { switchTheme } from "./theme.ts";
+import { hasUnsaved } from "./unsaved.ts";
 import { useViewer } from "./viewer.ts";
 
 const POLL_MS = 500;
@@ -36,6 +38,8 @@ const SHORTCUTS: Readonly<Record<Route["view"], Readonly<Record<string, string>>
   principals: {},
   kubernetes: { "/": "namespace", r: "reload" },
 };
+/** These views show one prefix at a time. */
+const PREFIX_VIEWS: readonly string[] = ["changes", "past", "space"];
 /** The effects that need write access. */
 const WRITING: readonly (string | undefined)[] = ["new", "edit", "delete", "restore"];
 
@@ -46,35 +50,43 @@ interface Health {
 
 /** The frame around the views. It shows the cluster's health in all of them. */
 export function App(): VNode {
-  const { api, node, version, root, mayWrite, signOut } = useViewer();
+  const { api, node, version, root, writable, signOut } = useViewer();
+  const mayWrite = writable.length > 0;
   const route = useRoute();
   const { view } = route;
   const periodMs = view === "cluster" ? POLL_MS : HEALTH_POLL_MS;
   const cluster = usePoll(() => api.cluster(), periodMs, periodMs);
   const { value: report, problem } = cluster;
   const health = healthOf(cluster);
-  const answeredAt = useMemo(() => timeOfDay(), [report]);
+  const contact = contactOf(cluster);
   useEffect(() => {
     document.title = `${health.text} · ${node} · kvd`;
-    if (problem?.code === "unauthenticated") signOut(problem.detail);
+    // An editor with unsaved text stays, and asks for another token itself.
+    if (contact === "refused" && !hasUnsaved()) signOut(problem?.detail);
   }, [health.text, problem]);
   // Only the cluster view depends on the report. The others are not re-rendered when it changes.
-  const other = useMemo(() => otherView(route, root), [route]);
+  const other = useMemo(() => otherView(route, root), [route, root]);
+  // The report of an outage is current itself.
+  const isStale = view === "cluster" ? problem !== undefined : contact !== "live";
   const shortcuts = Object.entries({ "1–9": "views", ...SHORTCUTS[view], t: "theme" }).filter(
     ([, effect]) => mayWrite || !WRITING.includes(effect),
   );
   return (
     <>
       <Header view={view} health={health} />
-      <main class={problem === undefined ? "stack" : "stack stale"}>
-        <Notice text={problem && `No update since ${answeredAt}: ${problem.detail}`} />
+      <main class="stack">
+        <Notice text={isStale ? stalenessOf(cluster) : undefined} />
         {problem && report && <OtherConsoles members={report.members} />}
         {!mayWrite && <ReadOnly key={view} view={view} />}
         <Prefixes route={route} />
-        {other ?? (report && <ClusterView report={report} isStale={problem !== undefined} />)}
+        <div class={isStale ? "stack grow stale" : "stack grow"}>
+          <ContactContext.Provider value={contact}>
+            {other ?? (report && <ClusterView report={report} isStale={isStale} />)}
+          </ContactContext.Provider>
+        </div>
       </main>
       <footer class="muted">
-        <span class="grow">
+        <span>
           kvd {version} at {node} · <a href="docs">HTTP interface</a>
         </span>
         {shortcuts.map(([key, effect]) => (
@@ -115,16 +127,16 @@ function ReadOnly({ view }: Pick<Route, "view">): VNode {
   return <Notice text={WRITING.includes(effect) ? text : undefined} />;
 }
 
-/** These views show one prefix at a time, so a user who may read several needs links to the others. */
+/** A user who may read several prefixes needs links to the others. */
 function Prefixes({ route: { view, settings } }: { readonly route: Route }): VNode | null {
   const { prefixes } = useViewer();
-  if (prefixes.length < 2 || !["changes", "past", "space"].includes(view)) return null;
+  if (prefixes.length < 2 || !PREFIX_VIEWS.includes(view)) return null;
   return (
     <nav class="muted" aria-label="Prefixes">
       Your prefixes:{" "}
       {prefixes.map((prefix) => (
         <a key={escaped(prefix)} class="example" href={linkTo(view, prefix, settings)}>
-          {escaped(prefix)}
+          {keyLabel(prefix)}
         </a>
       ))}
     </nav>
@@ -148,15 +160,18 @@ function otherView(route: Route, root: Uint8Array): VNode | undefined {
 }
 
 function Header({ view, health }: { readonly view: Route["view"]; readonly health: Health }): VNode {
-  const { api, root, node, principal, mayWrite, isAdmin, signOut } = useViewer();
+  const { api, readable, writable, prefixes, node, principal, isAdmin, signOut } = useViewer();
   const { value: hasKubernetes } = useAnswer(
-    async () => REGISTRY.startsWith(escaped(root)) && Boolean((await api.namespaces().next()).value?.length),
+    async () => covers(readable, KUBERNETES_KEYS) && Boolean((await api.namespaces().next()).value?.length),
+    api,
   );
   useEffect(() => {
     if (hasKubernetes && location.hash === "") location.replace(linkTo("kubernetes"));
   }, [hasKubernetes]);
   const hidden: readonly string[] = [
     ...(isAdmin ? [] : ADMIN_VIEWS),
+    ...(prefixes.length > 0 ? [] : PREFIX_VIEWS),
+    ...(coversAll(readable) ? [] : ["locks"]),
     ...(hasKubernetes ? [] : ["kubernetes"]),
   ];
   const views = VIEWS.filter((name) => !hidden.includes(name));
@@ -178,22 +193,37 @@ function Header({ view, health }: { readonly view: Route["view"]; readonly healt
           </a>
         ))}
       </nav>
-      <span role="status" class={`pill health ${health.tone}`}>
-        {health.text}
-      </span>
-      {principal !== undefined && (
-        <>
-          <span class="muted wide-only">{mayWrite ? principal : `${principal} (read-only)`}</span>
-          <button type="button" onClick={() => signOut()}>
-            Sign out
-          </button>
-        </>
-      )}
-      <button type="button" aria-label="Switch the theme" aria-keyshortcuts="t" onClick={switchTheme}>
-        ◐
-      </button>
+      <div class="bar session">
+        <span role="status" class={`pill health ${health.tone}`}>
+          {health.text}
+        </span>
+        {principal !== undefined && (
+          <>
+            <span class="muted wide-only">
+              {writable.length > 0 ? principal : `${principal} (read-only)`}
+            </span>
+            <button type="button" onClick={() => signOut()}>
+              Sign out
+            </button>
+          </>
+        )}
+        <button type="button" aria-label="Switch the theme" aria-keyshortcuts="t" onClick={switchTheme}>
+          ◐
+        </button>
+      </div>
     </header>
   );
+}
+
+function contactOf({ value: report, problem }: Polled<ClusterReport>): Contact {
+  if (problem?.code === "unauthenticated") return "refused";
+  return problem === undefined && report?.outage === undefined ? "live" : "lost";
+}
+
+function stalenessOf({ value: report, wallMs, problem }: Polled<ClusterReport>): string {
+  if (problem === undefined)
+    return `The cluster is unavailable, so this view may be out of date: ${report?.outage}`;
+  return `No update${wallMs === undefined ? "" : ` since ${timeText(wallMs)}`}: ${problem.detail}`;
 }
 
 function healthOf({ value: report, problem }: Polled<ClusterReport>): Health {

@@ -1,31 +1,37 @@
 import { useEffect, useRef, useState } from "preact/hooks";
+import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import { sleep, type Watched } from "../api.ts";
 import type { Stamp } from "../listings.ts";
 import { type Problem, problemOf } from "../problem.ts";
-import { valueExcerpt } from "../value-excerpt.ts";
+import { changeExcerpts } from "../value-excerpt.ts";
 import { type Kind, kindOf } from "./change-kind.tsx";
 import { useViewer } from "./viewer.ts";
 
 const ROWS_MAX = 200;
-const OTHERS_MAX = 8;
+/** Of all rows together. */
+const KEYS_MAX = 2 * SLOT_KEYS_MAX;
 const RETRY_MS = 1_000;
 /** Minimum interval between redraws. */
 const DRAW_MS = 200;
 
-/** The changes made by one request: the first in full, and the remaining keys. */
+/** The values are excerpts. */
+export interface KeyChange {
+  readonly key: Uint8Array;
+  readonly kind: Kind;
+  readonly before: string | undefined;
+  readonly after: string | undefined;
+}
+
+/** The changes made by one request. */
 export interface Row extends Stamp {
   /** The 1-based row number in this feed. */
   readonly number: number;
   readonly revision: number;
-  readonly kind: Kind;
-  readonly key: Uint8Array;
   /** The longest common prefix of its keys. */
   readonly shared: Uint8Array;
-  readonly before: string | undefined;
-  readonly after: string | undefined;
-  readonly otherCount: number;
-  /** The first few of the other keys. */
-  readonly others: readonly Uint8Array[];
+  readonly counts: Readonly<Partial<Record<Kind, number>>>;
+  /** All of them, except of a very large range delete. */
+  readonly changes: readonly KeyChange[];
 }
 
 export interface Feed {
@@ -71,22 +77,37 @@ export function useFeed(prefix: Uint8Array, isPaused: boolean): Feed {
 
 function extended(feed: Feed, { changes, cursor }: Watched): Feed {
   const rows = feed.rows.toReversed();
-  for (const change of changes) {
-    const { key, revision, timeMs, author } = change;
-    const kind = kindOf(change);
-    const last = rows.at(-1);
-    if (last?.revision === revision) {
-      const others = last.otherCount < OTHERS_MAX ? [...last.others, key] : last.others;
-      const both = last.kind === kind ? kind : "changed";
-      const differing = last.shared.findIndex((byte, index) => byte !== key[index]);
-      const shared = differing === -1 ? last.shared : last.shared.subarray(0, differing);
-      rows[rows.length - 1] = { ...last, kind: both, shared, otherCount: last.otherCount + 1, others };
-      continue;
-    }
-    const before = change.previous && valueExcerpt(change.previous);
-    const after = change.value && valueExcerpt(change.value, change.previous);
-    const first = { timeMs, author, revision, kind, key, shared: key, before, after };
-    rows.push({ ...first, number: (last?.number ?? 0) + 1, otherCount: 0, others: [] });
+  for (const [revision, made] of Map.groupBy(changes, (change) => change.revision)) {
+    // The changes of a large request arrive in several parts.
+    const earlier = rows.at(-1)?.revision === revision ? rows.pop() : undefined;
+    const kept = earlier?.changes ?? [];
+    const counts = { ...earlier?.counts };
+    for (const kind of made.map(kindOf)) counts[kind] = (counts[kind] ?? 0) + 1;
+    const keys = made.map(({ key }) => key);
+    rows.push({
+      number: earlier?.number ?? (rows.at(-1)?.number ?? 0) + 1,
+      revision,
+      timeMs: made[0]?.timeMs,
+      author: made[0]?.author,
+      shared: (earlier ? [earlier.shared, ...keys] : keys).reduce(commonPrefix),
+      counts,
+      changes: [...kept, ...made.slice(0, SLOT_KEYS_MAX - kept.length).map(summaryOf)],
+    });
   }
-  return { rows: rows.slice(-ROWS_MAX).reverse(), cursor };
+  let room = KEYS_MAX;
+  const fits = (row: Row): boolean => {
+    room -= row.changes.length;
+    return room >= 0;
+  };
+  return { rows: rows.slice(-ROWS_MAX).reverse().filter(fits), cursor };
+}
+
+function summaryOf(change: Watched["changes"][number]): KeyChange {
+  const { key, previous, value } = change;
+  return { key, kind: kindOf(change), ...changeExcerpts({ before: previous, after: value }) };
+}
+
+function commonPrefix(left: Uint8Array, right: Uint8Array): Uint8Array {
+  const differing = left.findIndex((byte, index) => byte !== right[index]);
+  return differing === -1 ? left : left.subarray(0, differing);
 }

@@ -1,37 +1,38 @@
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useContext, useState } from "preact/hooks";
 import { RECENT_REVISIONS } from "../api.ts";
-import { escaped, unescaped } from "../bytes-text.ts";
-import { counted } from "../format.ts";
-import { type Row, useFeed } from "./change-feed.ts";
+import { escaped, keyLabel } from "../bytes-text.ts";
+import { counted, formatNumber } from "../format.ts";
+import { type KeyChange, type Row, useFeed } from "./change-feed.ts";
 import { ChangeKind } from "./change-kind.tsx";
+import { KeyField } from "./key-field.tsx";
 import { Notice } from "./notice.tsx";
+import { ContactContext } from "./polling.ts";
 import { linkTo } from "./route.ts";
 import { By, linkBefore, Timestamp } from "./stamp.tsx";
 
+/** How many keys of a request are shown at first, and how many a click adds. */
+const [FIRST_KEYS, MORE_KEYS] = [20, 500];
+
 /** The live stream of the changes below a prefix. */
 export function ChangesView({ prefix }: { readonly prefix: Uint8Array }): VNode {
-  const [typed, setTyped] = useState(escaped(prefix));
+  const [typed, setTyped] = useState(prefix);
   const [isPaused, setPaused] = useState(false);
   const [starts, setStarts] = useState(0);
   const submit = (event: Event): void => {
     event.preventDefault();
-    location.hash = linkTo("changes", unescaped(typed));
+    location.hash = linkTo("changes", typed);
     setPaused(false);
     setStarts(starts + 1);
   };
   return (
     <section class="card stack">
-      <form class="bar" onSubmit={submit}>
-        <input
-          type="search"
-          class="grow"
-          aria-label="Prefix"
-          placeholder="Prefix"
-          aria-keyshortcuts="/"
-          autocapitalize="off"
+      <form class="filter" onSubmit={submit}>
+        <KeyField
+          label="Prefix"
           value={typed}
-          onInput={(event) => setTyped(event.currentTarget.value)}
+          onValue={setTyped}
+          input={{ placeholder: "all keys", "aria-keyshortcuts": "/" }}
         />
         <button type="submit">Watch</button>
         <button type="button" aria-keyshortcuts="p" onClick={() => setPaused(!isPaused)}>
@@ -46,11 +47,8 @@ export function ChangesView({ prefix }: { readonly prefix: Uint8Array }): VNode 
 function Stream({ prefix, isPaused }: { readonly prefix: Uint8Array; readonly isPaused: boolean }): VNode {
   const { rows, cursor, problem } = useFeed(prefix, isPaused);
   const count = rows[0]?.number ?? 0;
-  const state = isPaused
-    ? "Paused"
-    : cursor !== undefined && problem === undefined
-      ? "Live"
-      : "Not connected";
+  const isLive = useContext(ContactContext) === "live" && cursor !== undefined && problem === undefined;
+  const state = isPaused ? "Paused" : isLive ? "Live" : "Not connected";
   return (
     <>
       <p class="bar">
@@ -68,7 +66,7 @@ function Stream({ prefix, isPaused }: { readonly prefix: Uint8Array; readonly is
       />
       <ol class="changes" aria-label="Changes">
         {rows.map((row) => (
-          <Line key={row.number} row={row} />
+          <Request key={row.number} row={row} />
         ))}
       </ol>
       {count === 0 && (
@@ -81,36 +79,51 @@ function Stream({ prefix, isPaused }: { readonly prefix: Uint8Array; readonly is
   );
 }
 
-function Line({ row }: { readonly row: Row }): VNode {
-  const { timeMs, author, revision, kind, key, shared, before, after, otherCount, others } = row;
+function Request({ row }: { readonly row: Row }): VNode {
+  const { timeMs, author, revision, shared, counts, changes } = row;
+  const [shownMax, setShownMax] = useState(FIRST_KEYS);
+  const total = Object.values(counts).reduce((sum, count) => sum + count);
+  const kinds = Object.entries(counts).map(([kind, count]) => `${formatNumber(count)} ${kind}`);
+  const shown = changes.slice(0, shownMax);
+  const rest = counted(total - shown.length, "more key");
   return (
     <li>
       <Timestamp timeMs={timeMs} />
       <span class="muted">rev {revision}</span>
-      <ChangeKind kind={kind} />
       <By author={author} />
-      <a href={linkTo("keys", key)}>{escaped(key)}</a>
-      {otherCount > 0 ? (
-        <span class="bar">
-          <span class="excerpt">
-            and {counted(otherCount, "more key")}: {others.map((other) => escaped(other)).join(", ")}
-            {otherCount > others.length && ", …"}
-          </span>
-          {timeMs !== undefined && (
-            <a class="before" href={linkBefore(shared, timeMs, kind === "deleted")}>
-              Before
-            </a>
+      {total > 1 && (
+        <p>
+          {counted(total, "key")}: {kinds.join(", ")}{" "}
+          {timeMs !== undefined && <a href={linkBefore(shared, timeMs, counts.deleted === total)}>Before</a>}
+        </p>
+      )}
+      {shown.map((change) => (
+        <Line key={escaped(change.key)} change={change} />
+      ))}
+      {shown.length < total && (
+        <p class="muted">
+          and {rest}{" "}
+          {shown.length < changes.length && (
+            <button type="button" onClick={() => setShownMax(shownMax + MORE_KEYS)}>
+              Show more
+            </button>
           )}
-        </span>
-      ) : (
-        <span class="bar">
-          {before !== undefined && <del class="excerpt muted">{before}</del>}
-          <span class="excerpt">
-            {kind === "changed" && <span class="muted">→ </span>}
-            {after}
-          </span>
-        </span>
+        </p>
       )}
     </li>
+  );
+}
+
+function Line({ change: { key, kind, before, after } }: { readonly change: KeyChange }): VNode {
+  return (
+    <div>
+      <ChangeKind kind={kind} />
+      <a href={linkTo("keys", key)}>{keyLabel(key)}</a>
+      <span class="excerpt">
+        {before !== undefined && <del class="muted">{before}</del>}
+        {kind === "changed" && <span class="muted"> → </span>}
+        {after}
+      </span>
+    </div>
   );
 }

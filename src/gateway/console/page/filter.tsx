@@ -1,10 +1,12 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { escaped, unescaped } from "../bytes-text.ts";
+import { KeyField } from "./key-field.tsx";
 import { linkTo, type Route } from "./route.ts";
 
 /** A control whose value is stored in the URL under its name. */
 export type Field = { readonly name: string; readonly label: string } & (
-  | { readonly kind: "text"; readonly example?: string }
+  | { readonly kind: "text" | "prefix"; readonly example?: string }
   | { readonly kind: "flag" }
   /** The labels by value. The empty value is the default. */
   | { readonly kind: "choice"; readonly choices: Readonly<Record<string, string>> }
@@ -41,18 +43,20 @@ export function Filter({ route, fields, children }: FilterProps): VNode {
             field={field}
             isFirst={index === 0}
             value={values[field.name] ?? ""}
-            onValue={(value) =>
-              (field.kind === "text" ? setValues : show)({ ...values, [field.name]: value })
-            }
+            onValue={(value) => (isTyped(field) ? setValues : show)({ ...values, [field.name]: value })}
           />
         ))}
         <button type="submit" aria-keyshortcuts="r">
-          {fields.some(({ kind }) => kind === "text") ? "Show" : "Reload"}
+          {fields.some(isTyped) ? "Show" : "Reload"}
         </button>
       </form>
       {children(`${address} ${reloads}`, values)}
     </>
   );
+}
+
+function isTyped({ kind }: Field): boolean {
+  return kind === "text" || kind === "prefix";
 }
 
 interface ControlProps {
@@ -83,13 +87,22 @@ function Control({ field, isFirst, value, onValue }: ControlProps): VNode {
         </select>
       </label>
     );
+  const input = { placeholder: field.example, "aria-keyshortcuts": isFirst ? "/" : undefined };
+  if (field.kind === "prefix")
+    return (
+      <KeyField
+        label={field.label}
+        value={unescaped(value)}
+        onValue={(prefix) => onValue(escaped(prefix))}
+        input={input}
+      />
+    );
   return (
     <label class="wide">
       <span class="muted">{field.label}</span>
       <input
         type="text"
-        placeholder={field.example}
-        aria-keyshortcuts={isFirst ? "/" : undefined}
+        {...input}
         autocapitalize="off"
         value={value}
         onInput={(event) => onValue(event.currentTarget.value)}

@@ -1,20 +1,26 @@
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { Api } from "../api.ts";
 import { problemOf } from "../problem.ts";
-import { prefixesOf, readableRanges } from "../readable.ts";
+import type { SessionReport } from "../reports.ts";
 import { App } from "./app.tsx";
-import { Notice } from "./notice.tsx";
-import { type Viewer, ViewerContext } from "./viewer.ts";
+import { TokenForm } from "./token-form.tsx";
+import { type Viewer, ViewerContext, viewerOf } from "./viewer.ts";
 
 /** The token's key in session storage, which is cleared when the tab closes. */
 const TOKEN = "token";
+/** An admin may change the token's permissions at any time. */
+const SESSION_POLL_MS = 2_500;
 
 type State =
   | { readonly kind: "asking" }
   | { readonly kind: "out"; readonly reason: string | undefined }
-  | { readonly kind: "in"; readonly viewer: Viewer };
+  | {
+      readonly kind: "in";
+      readonly token: string | undefined;
+      readonly session: SessionReport;
+      readonly viewer: Viewer;
+    };
 
 /** Shows the console, after asking for a token if the node needs one. */
 export function Gate(): VNode | null {
@@ -24,64 +30,60 @@ export function Gate(): VNode | null {
     setState({ kind: "out", reason });
   };
   const signIn = async (token: string | undefined): Promise<void> => {
-    try {
-      const session = await new Api(location.href, token).session();
-      if (token !== undefined) sessionStorage.setItem(TOKEN, token);
-      const ranges = readableRanges(session);
-      const api = new Api(location.href, token, ranges);
-      const prefixes = prefixesOf(ranges);
-      const root = prefixes[0] ?? EMPTY_BYTES;
-      const treeRoot = ranges.length === 1 ? root : EMPTY_BYTES;
-      setState({ kind: "in", viewer: { ...session, api, prefixes, root, treeRoot, signOut } });
-    } catch (error) {
+    const session = await new Api(location.href, token).session();
+    if (token !== undefined) sessionStorage.setItem(TOKEN, token);
+    admit(token, session);
+  };
+  const admit = (token: string | undefined, session: SessionReport): void =>
+    setState({
+      kind: "in",
+      token,
+      session,
+      viewer: { ...viewerOf(session, token, { wallMs: Date.now }), signIn, signOut },
+    });
+  useEffect(() => {
+    const token = sessionStorage.getItem(TOKEN) ?? undefined;
+    signIn(token).catch((error) => {
       const { code, detail } = problemOf(error);
       signOut(token === undefined && code === "unauthenticated" ? undefined : detail);
-    }
-  };
-  useEffect(() => void signIn(sessionStorage.getItem(TOKEN) ?? undefined), []);
+    });
+  }, []);
+  useEffect(() => {
+    if (state.kind !== "in") return undefined;
+    let isOver = false;
+    const timer = setInterval(async () => {
+      // The header reports a node that does not answer.
+      const session = document.hidden ? undefined : await state.viewer.api.session().catch(() => undefined);
+      if (!isOver && session !== undefined && !isSame(session, state.session)) admit(state.token, session);
+    }, SESSION_POLL_MS);
+    return () => {
+      isOver = true;
+      clearInterval(timer);
+    };
+  }, [state]);
   if (state.kind === "asking") return null;
-  if (state.kind === "out") return <SignIn reason={state.reason} onToken={signIn} />;
+  if (state.kind === "in")
+    return (
+      <ViewerContext.Provider value={state.viewer}>
+        <App />
+      </ViewerContext.Provider>
+    );
   return (
-    <ViewerContext.Provider value={state.viewer}>
-      <App />
-    </ViewerContext.Provider>
-  );
-}
-
-function SignIn(props: {
-  readonly reason: string | undefined;
-  readonly onToken: (token: string) => void;
-}): VNode {
-  const [token, setToken] = useState("");
-  const submit = (event: Event): void => {
-    event.preventDefault();
-    props.onToken(token.trim());
-  };
-  return (
-    <form class="card stack sign-in" onSubmit={submit}>
+    <div class="card stack sign-in">
       <h1 class="brand">kvd</h1>
-      <label>
-        Token
-        <input
-          type="password"
-          autocomplete="off"
-          placeholder="ID.SECRET"
-          title="ID.SECRET"
-          pattern="\s*[!-~]+\.[!-~]+\s*"
-          required
-          autofocus
-          value={token}
-          onInput={(event) => setToken(event.currentTarget.value)}
-        />
-      </label>
-      <Notice text={props.reason} />
-      <button type="submit" class="primary">
-        Sign in
-      </button>
+      <TokenForm reason={state.reason} signIn={signIn} />
       <p class="muted">
         Paste the token from your key file, or create one with <code>kvadm key create</code>. This tab keeps
         it until you close it or sign out.
       </p>
-    </form>
+    </div>
   );
+}
+
+/** Behind a load balancer, each report may come from another node. */
+function isSame(...sessions: readonly [SessionReport, SessionReport]): boolean {
+  const [left, right] = sessions.map(({ isAdmin, readable, writable }) =>
+    JSON.stringify([isAdmin, readable, writable]),
+  );
+  return left === right;
 }

@@ -16,6 +16,10 @@ export function useUnsaved(hasTyped: boolean): void {
   }, [hasTyped]);
 }
 
+export function hasUnsaved(): boolean {
+  return isUnsaved;
+}
+
 /** Asks the user, if anything would be lost. */
 export function mayDiscard(): boolean {
   return !isUnsaved || confirm("Discard what you typed?");

@@ -1,8 +1,8 @@
 import { EMPTY_BYTES, toHex } from "../../../core/base/bytes.ts";
 import { type Grant, prefixGrant } from "../../../core/kv/access/grants.ts";
-import { isUnrestricted } from "../../../core/kv/access/principal.ts";
-import { mayWrite, type Rights } from "../../../core/kv/access/rights.ts";
-import type { ClusterReport, HistoryReport, SessionReport } from "../../console/reports.ts";
+import { isUnrestricted, isWritingRole } from "../../../core/kv/access/principal.ts";
+import type { Rights } from "../../../core/kv/access/rights.ts";
+import type { ClusterReport, HistoryReport, RangeReport, SessionReport } from "../../console/reports.ts";
 import { bearerOf } from "../access/authenticator.ts";
 import { plainJson } from "../http/answer.ts";
 import { fileRoute, type ReadAsset } from "../http/file-route.ts";
@@ -67,15 +67,14 @@ export function consoleRoutes(
     fileRoute("/console/protobuf.js", HEADERS, () => readAsset(PROTOBUF)),
     fileRoute("/console/page.js", HEADERS, () => readAsset("console/page.js")),
     fileRoute("/console/page.css", HEADERS, () => readAsset("console/page.css")),
-    report("/console/session", async ({ rights }) => ({
+    report("/console/session", async ({ rights }, { now }) => ({
       node,
       version,
       principal: rights?.id,
-      mayWrite: rights === undefined || mayWrite(rights),
+      wallMs: now.getTime(),
       isAdmin: rights === undefined || isUnrestricted(rights),
-      readable: grantsOf(rights)
-        .filter(({ access }) => access !== "write")
-        .map(({ start, end }) => ({ startHex: toHex(start), endHex: end && toHex(end) })),
+      readable: rangesOf(rights, "read"),
+      writable: rangesOf(rights, "write"),
     })),
     report("/console/cluster", ({ rights }, { headers }) =>
       source.cluster(rights && bearerOf(headers.authorization ?? "")),
@@ -85,9 +84,18 @@ export function consoleRoutes(
   ];
 }
 
+function rangesOf(rights: Rights | undefined, wanted: "read" | "write"): readonly RangeReport[] {
+  return grantsOf(rights)
+    .filter(({ access }) => access === wanted || access === "read-write")
+    .map(({ start, end }) => ({ startHex: toHex(start), endHex: end && toHex(end) }));
+}
+
 function grantsOf(rights: Rights | undefined): readonly Grant[] {
-  const ofRole = rights?.role === "none" ? [] : [prefixGrant("read", rights?.prefix ?? EMPTY_BYTES)];
-  return rights?.grants ?? ofRole;
+  if (rights === undefined) return [prefixGrant("read-write", EMPTY_BYTES)];
+  const { role, prefix, grants } = rights;
+  return (
+    grants ?? (role === "none" ? [] : [prefixGrant(isWritingRole(role) ? "read-write" : "read", prefix)])
+  );
 }
 
 type Report = SessionReport | ClusterReport | HistoryReport;

@@ -1,5 +1,6 @@
 import { misuse } from "../../../client/arguments/misuse.ts";
 import { formatRevisions } from "../../../client/past/revisions.ts";
+import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { identitiesIn } from "../../../tools/backup/format/encryption.ts";
 import { knownDirectories } from "../../../tools/backup/known-directories.ts";
@@ -146,8 +147,13 @@ export async function restoreReport(cluster: Cluster, request: RestoreRequest): 
   }
 }
 
+/** A restore takes several requests, so the outcome of the one that failed says nothing about the others. */
+function throwUnfinished(error: unknown): never {
+  throw error instanceof KvdError ? new KvdError({ ...error.failure, outcome: "unknown" }) : error;
+}
+
 async function reportOf(cluster: Cluster, plan: ObjectPlan, isApplied: boolean): Promise<ObjectPlanReport> {
-  const outcome = isApplied ? await applyObjects(cluster, plan) : plan;
+  const outcome = isApplied ? await applyObjects(cluster, plan).catch(throwUnfinished) : plan;
   const { puts, left, isIncomplete } = outcome;
   const { deleted, ...counts } = countsOf(outcome);
   const { from, seen } = plan.restore;

@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import { timeOfDay } from "../../format.ts";
 import { nearest, runsOf } from "../../plot-shapes.ts";
 import type { HistoryReport, MemberReport } from "../../reports.ts";
-import { usePoll } from "../polling.ts";
+import { staleIf, usePoll } from "../polling.ts";
 import { colourOf } from "../theme.ts";
 import { useViewer } from "../viewer.ts";
 import { Plot, type PlotKind, type TimeAxis } from "./plot.tsx";
@@ -39,14 +39,16 @@ const PLOTS: readonly PlotKind[] = [
 /** The charts, which share a time range and a cursor. */
 export function Activity({ members }: { readonly members: readonly MemberReport[] }): VNode {
   const { api, node } = useViewer();
-  const { value: history } = usePoll(() => api.activity(), POLL_MS);
+  const { value: history, problem } = usePoll(() => api.activity(), POLL_MS);
   const [chosenMinutes, setMinutes] = useState<number>();
   const [pointed, point] = useState<number>();
   const [oldestMs] = history?.agesMs ?? [];
   if (history === undefined || oldestMs === undefined)
     return (
       <p class="card hint">
-        {history === undefined ? "Loading…" : "Charts appear ten seconds after the node starts."}
+        {history === undefined
+          ? (problem?.detail ?? "Loading…")
+          : "Charts appear ten seconds after the node starts."}
       </p>
     );
   // By default the shortest span that shows at least half of the samples.
@@ -57,7 +59,7 @@ export function Activity({ members }: { readonly members: readonly MemberReport[
   const positions = all.filter((position) => position > -0.005);
   const axis = { minutes, positions, cursor: nearest(positions, pointed ?? 1), point };
   return (
-    <section class="stack" aria-label="Activity">
+    <section class={`stack ${staleIf(problem)}`} aria-label="Activity">
       <div class="bar">
         <h2 class="grow">Activity at {node}</h2>
         <div class="choice">
@@ -96,6 +98,7 @@ function Leaders({ history, axis: { positions, cursor, point }, members }: Leade
         {runsOf(leaders).map(({ value, start, end }) => (
           <div
             key={start}
+            title={value ?? "none"}
             class={value === null ? "critical" : colourOf(value, members)}
             style={{ left: `${percent(start - 1)}%`, right: `${100 - percent(end - 1)}%` }}
           >

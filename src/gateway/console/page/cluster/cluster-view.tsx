@@ -60,6 +60,8 @@ export function ClusterView({ report, isStale }: ClusterProps): VNode {
 function Summary({ report }: { readonly report: ClusterReport }): VNode {
   const { verdict, leader, ledFor, outage, members, spareVoters } = report;
   const answering = members.filter(({ figures: metrics }) => metrics !== undefined).length;
+  const elected = ledFor === undefined ? "" : `, elected ${ledFor} ago`;
+  const leadership = leader === undefined ? "There is no leader yet" : `${leader} is the leader${elected}`;
   const facts = {
     Answering: `${answering} of ${members.length}`,
     "Can lose": spareVoters === undefined ? "–" : counted(spareVoters, "voter"),
@@ -70,7 +72,7 @@ function Summary({ report }: { readonly report: ClusterReport }): VNode {
     <section class="summary">
       <div>
         <h1>{HEADLINES[verdict ?? "unknown"]}</h1>
-        <p class="muted">{outage ?? `${leader} is the leader${ledFor ? `, elected ${ledFor} ago` : ""}`}</p>
+        <p class="muted">{outage ?? leadership}</p>
       </div>
       <Facts facts={facts} />
     </section>

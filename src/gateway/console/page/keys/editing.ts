@@ -9,10 +9,9 @@ export type Intent =
   | { readonly kind: "review"; readonly write: Write };
 
 export interface Editing {
-  /** Undefined for read-only users. */
-  readonly begin: ((intent: Intent) => void) | undefined;
+  readonly begin: (intent: Intent) => void;
   /** Incremented whenever the displayed keys should be reloaded. */
   readonly generation: number;
 }
 
-export const EditingContext = createContext<Editing>({ begin: undefined, generation: 0 });
+export const EditingContext = createContext<Editing>({ begin: () => undefined, generation: 0 });

@@ -1,17 +1,17 @@
 import type { VNode } from "preact";
-import { useMemo, useState } from "preact/hooks";
+import { useMemo, useRef, useState } from "preact/hooks";
 import { EMPTY_BYTES } from "../../../../core/base/bytes.ts";
 import { TTL_MS_MAX, TTL_MS_MIN } from "../../../../core/base/limits.ts";
 import { DURATION_FORMS, durationMs } from "../../../../core/base/text/duration.ts";
 import type { Stored, Write } from "../../api.ts";
-import { editableText, escaped, unescaped, valueBytes } from "../../bytes-text.ts";
+import { editableText, keyLabel, valueBytes } from "../../bytes-text.ts";
+import { demand, only } from "../../key-ranges.ts";
+import { withLineEnds } from "../../line-ends.ts";
 import { problemOf } from "../../problem.ts";
+import { KeyField, VERBATIM } from "../key-field.tsx";
 import { Notice } from "../notice.tsx";
 import { useUnsaved } from "../unsaved.ts";
 import { useViewer } from "../viewer.ts";
-
-/** Keeps the browser from correcting or remembering what is typed. */
-const VERBATIM = { spellcheck: false, autocomplete: "off", autocapitalize: "off" } as const;
 
 interface EditorProps {
   readonly name: Uint8Array;
@@ -23,52 +23,67 @@ interface EditorProps {
 
 /** The form for a put. It reads the key again at the end, so the review compares with what is stored then. */
 export function Editor({ name, seen, onReady, onCancel }: EditorProps): VNode {
-  const { api } = useViewer();
+  const { api, writable } = useViewer();
   const initial = useMemo(() => editableText(seen?.value ?? EMPTY_BYTES), [seen]);
   const [reason, setReason] = useState<string>();
   const [hasTyped, setHasTyped] = useState(false);
   useUnsaved(hasTyped);
+  const [key, setKey] = useState(name);
+  const edits = useRef(0);
+  const noteEdit = (): void => {
+    edits.current += 1;
+    setHasTyped(true);
+  };
   const isNew = seen === undefined;
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     const form = new FormData(event.target as HTMLFormElement);
-    const key = unescaped(`${form.get("key")}`);
-    const value = valueBytes({ text: `${form.get("value")}`, isEscaped: form.has("escapes") });
+    const typed = `${form.get("value")}`;
+    const text = form.has("ends") ? withLineEnds(typed, initial.text) : typed;
+    const value = valueBytes({ text, isEscaped: form.has("escapes") });
     const ttl = `${form.get("ttl")}`.trim();
     const flaw = ttl === "" ? undefined : ttlFlaw(ttl);
     if (flaw !== undefined) return setReason(flaw);
     try {
-      onReady({ kind: "put", key, value, ttl, seen: await api.get(key) });
+      demand("write", writable, only(key));
+      const submitted = edits.current;
+      const stored = await api.get(key);
+      // The review must not leave out what was typed during a slow read.
+      if (edits.current === submitted) onReady({ kind: "put", key, value, ttl, seen: stored });
       setReason(undefined);
     } catch (error) {
       setReason(problemOf(error).detail);
     }
   };
   return (
-    <form class="stack" onSubmit={submit} onInput={() => setHasTyped(true)}>
+    <form class="stack" onSubmit={submit} onInput={noteEdit}>
       <h2>{isNew ? "New key" : "Edit the value"}</h2>
-      <label>
-        Key
-        <input
-          type="text"
-          name="key"
-          required
-          readOnly={!isNew}
-          autofocus={isNew}
-          defaultValue={escaped(name)}
-          {...VERBATIM}
+      {isNew ? (
+        <KeyField
+          label="Key"
+          value={key}
+          onValue={setKey}
+          input={{ name: "key", required: true, autofocus: true }}
         />
-      </label>
+      ) : (
+        <p class="key">{keyLabel(key)}</p>
+      )}
       <label>
-        Value
+        <span class="muted">Value</span>
         <textarea name="value" rows={10} autofocus={!isNew} defaultValue={initial.text} {...VERBATIM} />
       </label>
       <label class="check">
         <input type="checkbox" name="escapes" defaultChecked={initial.isEscaped} />
         Read \xHH as a byte
       </label>
+      {initial.text.includes("\r") && (
+        <label class="check">
+          <input type="checkbox" name="ends" defaultChecked />
+          Keep the carriage returns at the ends of lines
+        </label>
+      )}
       <label>
-        Expires after
+        <span class="muted">Expires after</span>
         <input
           type="text"
           name="ttl"

@@ -2,13 +2,14 @@ import type { VNode } from "preact";
 import { useContext, useMemo, useState } from "preact/hooks";
 import { isSecret, objectIn } from "../../../../tools/kube/objects/stored-object.ts";
 import type { ShownChange, Stored } from "../../api.ts";
-import { escaped } from "../../bytes-text.ts";
+import { keyLabel } from "../../bytes-text.ts";
 import { counted, formatNumber } from "../../format.ts";
+import { covers, only } from "../../key-ranges.ts";
 import { valueExcerpt } from "../../value-excerpt.ts";
 import { ChangeKind, kindOf } from "../change-kind.tsx";
 import { Facts } from "../facts.tsx";
 import { Notice } from "../notice.tsx";
-import { usePoll } from "../polling.ts";
+import { staleIf, usePoll } from "../polling.ts";
 import { linkTo } from "../route.ts";
 import { By, Timestamp } from "../stamp.tsx";
 import { useViewer } from "../viewer.ts";
@@ -26,7 +27,7 @@ interface Seen {
 
 /** A key's value and history, both updated live. */
 export function KeyDetail({ name: key }: { readonly name: Uint8Array }): VNode {
-  const { api } = useViewer();
+  const { api, writable } = useViewer();
   const { begin, generation } = useContext(EditingContext);
   const { value: loaded, problem } = usePoll<Seen>(
     async (last) => ({ seen: await api.get(key, last?.seen) }),
@@ -44,9 +45,9 @@ export function KeyDetail({ name: key }: { readonly name: Uint8Array }): VNode {
       <section class="card stack" aria-label="Record">
         <div class="bar">
           <h1 class="grow key" tabIndex={-1}>
-            {escaped(key)}
+            {keyLabel(key)}
           </h1>
-          {begin && seen && (
+          {seen && covers(writable, only(key)) && (
             <>
               {isEditable && (
                 <button
@@ -69,8 +70,10 @@ export function KeyDetail({ name: key }: { readonly name: Uint8Array }): VNode {
           )}
         </div>
         <Notice text={problem?.detail} />
-        {seen && <Facts facts={factsOf(seen)} />}
-        {seen ? <Value bytes={seen.value} /> : loaded && <p class="hint">This key does not exist.</p>}
+        <div class={`stack ${staleIf(problem)}`}>
+          {seen && <Facts facts={factsOf(seen)} />}
+          {seen ? <Value bytes={seen.value} /> : loaded && <p class="hint">This key does not exist.</p>}
+        </div>
       </section>
       {loaded && <History name={key} seen={seen} />}
     </div>
@@ -102,7 +105,7 @@ function History({ name, seen }: Seen & { readonly name: Uint8Array }): VNode {
   return (
     <section class="card stack history" aria-label="History">
       <h2>History</h2>
-      <ul>
+      <ul class={staleIf(paged.problem)}>
         {changes.map((change, index) => (
           <li key={change.revision}>
             <button
@@ -133,6 +136,7 @@ function Step({
   seen,
 }: Seen & { readonly change: ShownChange; readonly earlier: ShownChange | undefined }): VNode {
   const { begin } = useContext(EditingContext);
+  const { writable } = useViewer();
   const { key, value, revision, isCreation } = change;
   return (
     <div class="stack step">
@@ -141,7 +145,7 @@ function Step({
       ) : (
         value && <Value bytes={value} />
       )}
-      {begin && value && revision !== seen?.revision && (
+      {value && revision !== seen?.revision && covers(writable, only(key)) && (
         <button
           type="button"
           onClick={() => begin({ kind: "review", write: { kind: "put", key, seen, value, ttl: "" } })}

@@ -2,9 +2,10 @@ import type { VNode } from "preact";
 import { useContext, useEffect, useRef, useState } from "preact/hooks";
 import { equalBytes } from "../../../../core/base/bytes.ts";
 import { entryOf, type FolderItem, startsWith } from "../../api.ts";
-import { escaped } from "../../bytes-text.ts";
+import { escaped, keyLabel } from "../../bytes-text.ts";
+import { below, covers } from "../../key-ranges.ts";
 import { ownShortcut } from "../keyboard.ts";
-import { useAnswer } from "../polling.ts";
+import { staleIf, useAnswer } from "../polling.ts";
 import { linkTo } from "../route.ts";
 import { useViewer } from "../viewer.ts";
 import { EditingContext } from "./editing.ts";
@@ -28,7 +29,7 @@ export function Children({ prefix, selected }: Selection & { readonly prefix: Ui
   const paged = usePages(() => api.children(prefix), ROWS, generation);
   const rowOf = ({ key, isFolder }: FolderItem): VNode => {
     const Row = isFolder ? Folder : Leaf;
-    const label = escaped(key.subarray(prefix.length)) || escaped(key);
+    const label = keyLabel(key.subarray(prefix.length)) || keyLabel(key);
     return <Row key={escaped(key)} name={key} label={label} selected={selected} />;
   };
   // A link may lead to a key beyond the loaded rows, or to one that is newer than they are.
@@ -41,7 +42,7 @@ export function Children({ prefix, selected }: Selection & { readonly prefix: Ui
   );
   return (
     <div class="level">
-      <ul>{paged.items?.map(rowOf)}</ul>
+      <ul class={staleIf(paged.problem)}>{paged.items?.map(rowOf)}</ul>
       <ListEnd paged={paged} empty="There are no keys here." />
       {exists && linked && <ul>{rowOf(linked)}</ul>}
     </div>
@@ -53,9 +54,9 @@ export function Matches({ text, selected }: Selection & { readonly text: string 
   const paged = usePages(() => api.search(treeRoot, text), ROWS, useContext(EditingContext).generation);
   return (
     <>
-      <ul aria-label="Matches">
+      <ul class={staleIf(paged.problem)} aria-label="Matches">
         {paged.items?.map((key) => (
-          <Leaf key={escaped(key)} name={key} label={escaped(key)} selected={selected} />
+          <Leaf key={escaped(key)} name={key} label={keyLabel(key)} selected={selected} />
         ))}
       </ul>
       <ListEnd paged={paged} empty="No key contains this text." more="Search further" />
@@ -80,43 +81,45 @@ function Leaf({ name, label, selected }: RowProps): VNode {
 
 function Folder({ name, label, selected }: RowProps): VNode {
   const { begin } = useContext(EditingContext);
+  const { readable, writable } = useViewer();
+  const [mayRead, mayWrite] = [readable, writable].map((ranges) => covers(ranges, below(name)));
   const holdsSelected = selected !== undefined && startsWith(selected, name);
   const [isOpen, setOpen] = useState(holdsSelected);
   useEffect(() => {
     if (holdsSelected) setOpen(true);
   }, [selected]);
-  const reviewDeletion = (): void => begin?.({ kind: "count", prefix: name });
+  const reviewDeletion = (): void => begin({ kind: "count", prefix: name });
   return (
     <li>
       <div class="folder">
         <button
           type="button"
           class="entry"
-          onKeyDown={ownShortcut("d", reviewDeletion)}
+          onKeyDown={ownShortcut("d", () => mayWrite && reviewDeletion())}
           aria-expanded={isOpen}
           onClick={() => setOpen(!isOpen)}
         >
           {label}
         </button>
-        {isOpen && (
-          <a class="action" href={linkTo("changes", name)} aria-label={`Watch ${escaped(name)}`}>
-            Watch
-          </a>
-        )}
-        {isOpen && (
-          <a class="action" href={linkTo("past", name)} aria-label={`The past of ${escaped(name)}`}>
-            Past
-          </a>
-        )}
-        {isOpen && begin && (
-          <button
-            type="button"
-            class="action"
-            aria-label={`Delete ${escaped(name)}`}
-            onClick={reviewDeletion}
-          >
-            Delete
-          </button>
+        {isOpen && mayRead && (
+          <span>
+            <a class="action" href={linkTo("changes", name)} aria-label={`Watch ${keyLabel(name)}`}>
+              Watch
+            </a>
+            <a class="action" href={linkTo("past", name)} aria-label={`The past of ${keyLabel(name)}`}>
+              Past
+            </a>
+            {mayWrite && (
+              <button
+                type="button"
+                class="action"
+                aria-label={`Delete ${keyLabel(name)}`}
+                onClick={reviewDeletion}
+              >
+                Delete
+              </button>
+            )}
+          </span>
         )}
       </div>
       {isOpen && <Children prefix={name} selected={selected} />}

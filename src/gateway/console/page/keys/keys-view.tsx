@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { escaped } from "../../bytes-text.ts";
+import { coversAll, rangesText } from "../../key-ranges.ts";
 import { moveInTree } from "../keyboard.ts";
 import { useViewer } from "../viewer.ts";
 import { EditingContext, type Intent } from "./editing.ts";
@@ -13,12 +14,16 @@ const TYPING_MS = 200;
 
 /** The tree or the matches of a search, beside the selected key. A phone shows one of the two. */
 export function KeysView({ selected }: { readonly selected: Uint8Array | undefined }): VNode {
-  const { root, treeRoot, prefixes, mayWrite } = useViewer();
+  const {
+    treeRoot,
+    readable,
+    writable: [firstWritable],
+  } = useViewer();
   const [typed, setTyped] = useState("");
   const [wanted, setWanted] = useState("");
   const [intent, setIntent] = useState<Intent>();
   const [generation, setGeneration] = useState(0);
-  const editing = useMemo(() => ({ begin: mayWrite ? setIntent : undefined, generation }), [generation]);
+  const editing = useMemo(() => ({ begin: setIntent, generation }), [generation]);
   useEffect(() => {
     const timer = setTimeout(() => setWanted(typed), TYPING_MS);
     return () => clearTimeout(timer);
@@ -44,21 +49,19 @@ export function KeysView({ selected }: { readonly selected: Uint8Array | undefin
             <button type="button" aria-label="Reload" title="Reload" aria-keyshortcuts="r" onClick={reload}>
               ↻
             </button>
-            {mayWrite && (
+            {firstWritable && (
               <button
                 type="button"
                 class="primary"
                 aria-keyshortcuts="n"
-                onClick={() => setIntent({ kind: "edit", key: treeRoot, seen: undefined })}
+                onClick={() => setIntent({ kind: "edit", key: firstWritable.start, seen: undefined })}
               >
                 New key
               </button>
             )}
           </div>
-          {root.length > 0 && (
-            <p class="muted">
-              Your token gives access to the keys below <code>{prefixes.map(escaped).join(", ")}</code>
-            </p>
+          {readable.length > 0 && !coversAll(readable) && (
+            <p class="muted">Your token may read {rangesText(readable)}</p>
           )}
           <div class="tree" tabIndex={-1}>
             {wanted === "" ? (

@@ -1,8 +1,10 @@
 import type { VNode } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useContext, useEffect, useState } from "preact/hooks";
 import type { Pages } from "../../pages.ts";
 import { type Problem, problemOf } from "../../problem.ts";
 import { Notice } from "../notice.tsx";
+import { ContactContext } from "../polling.ts";
+import { useViewer } from "../viewer.ts";
 
 /** The request limit per click, so that a search never scans a large store unprompted. */
 const REQUESTS_MAX = 25;
@@ -59,7 +61,7 @@ export function usePages<Item>(
       isOver = true;
       stop.abort();
     };
-  }, [trigger, retries]);
+  }, [trigger, retries, useViewer().api, useContext(ContactContext)]);
   return paged;
 }
 
@@ -72,8 +74,7 @@ interface EndProps {
 
 /** The end of a list: a problem, a button for more, or the text for an empty list. */
 export function ListEnd({ paged, empty, more = "Show more", loading = "Loading…" }: EndProps): VNode | null {
-  if (paged.problem?.code === "forbidden")
-    return <p class="hint">Your token does not allow this: {paged.problem.detail}</p>;
+  if (paged.problem?.code === "forbidden") return <p class="hint">Not allowed: {paged.problem.detail}</p>;
   if (paged.problem !== undefined) return <Notice text={paged.problem.detail} />;
   if (paged.items === undefined) return <p class="hint">{loading}</p>;
   if (paged.more === undefined) return paged.items.length === 0 ? <p class="hint">{empty}</p> : null;

@@ -2,9 +2,9 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { toHex } from "../../../../core/base/bytes.ts";
 import type { Write } from "../../api.ts";
-import { escaped } from "../../bytes-text.ts";
+import { keyLabel } from "../../bytes-text.ts";
 import { counted } from "../../format.ts";
-import { type Problem, problemOf } from "../../problem.ts";
+import { failureText, type Problem, problemOf } from "../../problem.ts";
 import { Notice } from "../notice.tsx";
 import { useViewer } from "../viewer.ts";
 import { Difference, Value } from "./value.tsx";
@@ -13,16 +13,18 @@ interface ReviewProps {
   readonly write: Write;
   /** How the stored key differs from what the user assumed while editing. */
   readonly surprise: string | undefined;
+  /** Whether the write is in flight. */
+  readonly isBusy: boolean;
+  readonly setBusy: (isBusy: boolean) => void;
   readonly onBack: () => void;
   readonly onDone: () => void;
 }
 
 /** Shows what a write will do, and applies it on request. The focus starts on the harmless button. */
-export function Review({ write, surprise, onBack, onDone }: ReviewProps): VNode {
+export function Review({ write, surprise, isBusy, setBusy, onBack, onDone }: ReviewProps): VNode {
   const { api } = useViewer();
   const [id] = useState(() => toHex(crypto.getRandomValues(new Uint8Array(16))));
   const [problems, setProblems] = useState<readonly Problem[]>([]);
-  const [isBusy, setBusy] = useState(false);
   const apply = async (): Promise<void> => {
     if (isBusy) return;
     setBusy(true);
@@ -33,11 +35,11 @@ export function Review({ write, surprise, onBack, onDone }: ReviewProps): VNode 
   return (
     <div class="stack">
       <h2>{verb}</h2>
-      <p class="key">{escaped(write.key)}</p>
+      <p class="key">{keyLabel(write.key)}</p>
       {surprise !== undefined && <p class="notice warning">{surprise}</p>}
       {write.kind === "delete-folder" ? (
         write.keys.length > 0 && (
-          <Value bytes={new TextEncoder().encode(write.keys.map(({ key }) => escaped(key)).join("\n"))} />
+          <Value bytes={new TextEncoder().encode(write.keys.map(({ key }) => keyLabel(key)).join("\n"))} />
         )
       ) : (
         <Difference before={write.seen?.value} after={write.kind === "put" ? write.value : undefined} />
@@ -47,7 +49,7 @@ export function Review({ write, surprise, onBack, onDone }: ReviewProps): VNode 
       </p>
       <Notice text={explanationOf(problems)} />
       <div class="bar buttons">
-        <button type="button" autofocus onClick={onBack}>
+        <button type="button" autofocus aria-disabled={isBusy} onClick={onBack}>
           Back
         </button>
         <button
@@ -84,14 +86,15 @@ function lifetimeOf({ ttl, seen, value }: Extract<Write, { kind: "put" }>): stri
     : `${size} and keep its expiry.`;
 }
 
-/** Once an attempt's outcome is unknown, a later refusal does not prove that nothing was written. */
 function explanationOf(problems: readonly Problem[]): string | undefined {
-  const last = problems.at(-1);
-  if (last === undefined) return undefined;
-  if (last.code === "condition_failed")
+  if (problems.at(-1)?.code === "condition_failed")
     return "Nothing was written: the data changed after this preview. Go back and review it again.";
   // A node may have to assume an earlier attempt that was still permitted, but this page knows all attempts.
-  if (problems.every(({ outcome, code }) => outcome === "not_applied" || code === "forbidden"))
-    return `Nothing was written: ${last.detail}`;
-  return `The write may have been applied: ${last.detail}. It is safe to press the button again.`;
+  const attempts = problems.map(
+    (problem): Problem =>
+      ["forbidden", "unauthenticated"].includes(problem.code)
+        ? { ...problem, outcome: "not_applied" }
+        : problem,
+  );
+  return failureText(attempts, "The write may have been applied");
 }

@@ -1,16 +1,20 @@
 import type { VNode } from "preact";
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useContext, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Write } from "../../api.ts";
 import { problemOf } from "../../problem.ts";
 import { Notice } from "../notice.tsx";
+import { ContactContext } from "../polling.ts";
 import { linkTo } from "../route.ts";
+import { TokenForm } from "../token-form.tsx";
 import { mayDiscard } from "../unsaved.ts";
 import { useViewer } from "../viewer.ts";
 import type { Intent } from "./editing.ts";
 import { Editor } from "./editor.tsx";
 import { Review } from "./review.tsx";
 
-/** The dialog that takes a write from editing to review. */
+const REFUSED = "Your token is no longer valid. Sign in with another one to save what you typed.";
+
+/** The dialog that takes a write from editing to review. Typed text leaves it only when it is saved or the user agrees. */
 export function WriteDialog({
   intent,
   onClose,
@@ -20,9 +24,12 @@ export function WriteDialog({
 }): VNode {
   const dialog = useRef<HTMLDialogElement>(null);
   const [write, setWrite] = useState(intent.kind === "review" ? intent.write : undefined);
+  const [isBusy, setBusy] = useState(false);
+  const { signIn } = useViewer();
+  const isRefused = useContext(ContactContext) === "refused";
   useLayoutEffect(() => dialog.current?.showModal(), []);
   useLayoutEffect(
-    () => dialog.current?.querySelector<HTMLElement>(":scope > :not([hidden]) [autofocus]")?.focus(),
+    () => dialog.current?.querySelector<HTMLElement>(":scope > div:not([hidden]) [autofocus]")?.focus(),
     [write],
   );
   const isFinished = useRef(false);
@@ -30,13 +37,17 @@ export function WriteDialog({
     isFinished.current = true;
     dialog.current?.close();
   };
+  const goBack = (): void => {
+    // The write's outcome is about to arrive, and a success closes the editor.
+    if (isBusy) return;
+    if (intent.kind === "edit" && write !== undefined) setWrite(undefined);
+    else if (mayDiscard()) close();
+  };
   // A browser does not always let a page cancel the Escape key, so the dialog opens again instead.
   const onClosed = (): void => {
-    if (isFinished.current || intent.kind !== "edit" || (write === undefined && mayDiscard())) onClose();
-    else {
-      dialog.current?.showModal();
-      setWrite(undefined);
-    }
+    if (!isFinished.current) goBack();
+    if (isFinished.current) onClose();
+    else dialog.current?.showModal();
   };
   const finish = (): void => {
     if (write?.kind === "put") location.hash = linkTo("keys", write.key);
@@ -49,20 +60,23 @@ export function WriteDialog({
     <dialog ref={dialog} class="card" aria-label="Write" onClose={onClosed}>
       {intent.kind === "edit" && (
         <div hidden={write !== undefined}>
-          <Editor name={intent.key} seen={intent.seen} onReady={setWrite} onCancel={close} />
+          <Editor name={intent.key} seen={intent.seen} onReady={setWrite} onCancel={goBack} />
         </div>
       )}
       {intent.kind === "count" && write === undefined && (
-        <Count prefix={intent.prefix} onReady={setWrite} onCancel={close} />
+        <Count prefix={intent.prefix} onReady={setWrite} onCancel={goBack} />
       )}
       {write !== undefined && (
         <Review
           surprise={surpriseOf(intent, write)}
           write={write}
-          onBack={intent.kind === "edit" ? () => setWrite(undefined) : close}
+          isBusy={isBusy}
+          setBusy={setBusy}
+          onBack={goBack}
           onDone={finish}
         />
       )}
+      {isRefused && <TokenForm reason={REFUSED} signIn={signIn} />}
     </dialog>
   );
 }

@@ -1,6 +1,8 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { visible } from "../../../../tools/kube/objects/object-text.ts";
+import { KUBERNETES_KEYS } from "../../api.ts";
+import { covers } from "../../key-ranges.ts";
 import type { TimelineRow } from "../../reports.ts";
 import { type Field, Filter } from "../filter.tsx";
 import { ListEnd, usePages } from "../keys/paging.tsx";
@@ -19,7 +21,7 @@ const FIELDS: readonly Field[] = [
 
 /** User changes to Kubernetes objects, newest first, with undo buttons. */
 export function KubeView({ route }: { readonly route: Route }): VNode {
-  const { mayWrite } = useViewer();
+  const { writable } = useViewer();
   const [chosen, setChosen] = useState<TimelineRow>();
   const [identity, setIdentity] = useState<string>();
   const [generation, setGeneration] = useState(0);
@@ -37,7 +39,10 @@ export function KubeView({ route }: { readonly route: Route }): VNode {
         ]),
     );
   };
-  const lists = { settings: route.settings, onChoose: mayWrite ? setChosen : undefined };
+  const lists = {
+    settings: route.settings,
+    onChoose: covers(writable, KUBERNETES_KEYS) ? setChosen : undefined,
+  };
   const close = (hasWritten: boolean): void => {
     setChosen(undefined);
     if (!hasWritten) return;

@@ -26,7 +26,7 @@ interface TimelineProps {
 
 /** Renders each page as it arrives, because pages from a backup are slow to load. */
 export function Timeline({ settings, identity, onIdentity, onRows, onChoose }: TimelineProps): VNode {
-  const { api } = useViewer();
+  const { api, now } = useViewer();
   const { namespace, object, all, since = SINCE } = settings;
   const [pages, setPages] = useState<readonly TimelineReport[]>([]);
   const [problem, setProblem] = useState<Problem>();
@@ -42,7 +42,7 @@ export function Timeline({ settings, identity, onIdentity, onRows, onChoose }: T
         namespace,
         object,
         all: all !== undefined,
-        since_ms: pastTime(since, new Date()).getTime(),
+        since_ms: pastTime(since, now()).getTime(),
       };
       const page = await api.timeline(filter, last?.next, { identity, signal: stop.signal });
       setPages([...pages, page]);

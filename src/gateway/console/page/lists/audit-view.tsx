@@ -56,13 +56,17 @@ export function AuditView({ route }: { readonly route: Route }): VNode {
 }
 
 function Trail({ settings }: Pick<Route, "settings">): VNode {
-  const { api } = useViewer();
-  const paged = usePages(() => entriesOf(api, settings), ROWS, undefined);
+  const { api, now } = useViewer();
+  const paged = usePages(() => entriesOf(api, settings, now()), ROWS, undefined);
   const empty = Object.keys(settings).length === 0 ? "The audit trail is empty." : "No entry matches.";
-  return <Table label="Audit trail" columns={COLUMNS} paged={paged} empty={empty} />;
+  return <Table label="Audit trail" columns={COLUMNS} keyOf={({ id }) => id} paged={paged} empty={empty} />;
 }
 
-async function* entriesOf(api: Api, { who, what, since: typed }: Route["settings"]): Pages<AuditRow> {
-  const since = typed === undefined ? undefined : pastTime(typed, new Date());
+async function* entriesOf(
+  api: Api,
+  { who, what, since: typed }: Route["settings"],
+  now: Date,
+): Pages<AuditRow> {
+  const since = typed === undefined ? undefined : pastTime(typed, now);
   yield* api.audit({ who, what, since });
 }

@@ -1,10 +1,10 @@
 import type { VNode } from "preact";
-import { escaped } from "../../bytes-text.ts";
+import { escaped, keyLabel } from "../../bytes-text.ts";
 import { formatNumber, size } from "../../format.ts";
 import type { Load, Rates } from "../../listings.ts";
 import { Facts } from "../facts.tsx";
 import { type Field, Filter } from "../filter.tsx";
-import { usePoll } from "../polling.ts";
+import { staleIf, usePoll } from "../polling.ts";
 import { linkTo, type Route } from "../route.ts";
 import { useViewer } from "../viewer.ts";
 import { type Column, Legend, Share, Table } from "./table.tsx";
@@ -47,7 +47,7 @@ function Busiest({ by, sort }: Readonly<Record<"by" | "sort", string>>): VNode {
         </span>
       ),
     },
-    ...Object.entries(NUMBERS).map(([title, cell]) => ({ title, kind: "figure", cell }) as const),
+    ...Object.entries(NUMBERS).map(([title, cell]) => ({ title, kind: "numeric", cell }) as const),
   ];
   return (
     <>
@@ -56,7 +56,7 @@ function Busiest({ by, sort }: Readonly<Record<"by" | "sort", string>>): VNode {
           <h1>
             The whole cluster <span class="muted">in the last seconds{load.isEstimate && ", estimated"}</span>
           </h1>
-          <div class="bar totals">
+          <div class={`bar totals ${staleIf(problem)}`}>
             <Facts
               facts={Object.fromEntries(
                 Object.entries(NUMBERS).map(([title, of]) => [title, of(load.total)]),
@@ -74,6 +74,7 @@ function Busiest({ by, sort }: Readonly<Record<"by" | "sort", string>>): VNode {
       <Table
         label="Load"
         columns={columns}
+        keyOf={({ name }) => escaped(name)}
         paged={{ items: load?.rows, problem }}
         empty="No client is busy."
       />
@@ -83,6 +84,6 @@ function Busiest({ by, sort }: Readonly<Record<"by" | "sort", string>>): VNode {
 
 function Name({ by, name }: { readonly by: string; readonly name: Uint8Array }): VNode {
   if (name.length === 0) return <span class="muted">requests without a {by}</span>;
-  if (by === "principal") return <span>{escaped(name)}</span>;
-  return <a href={linkTo(by === "key" ? "keys" : "changes", name)}>{escaped(name)}</a>;
+  if (by === "principal") return <span>{keyLabel(name)}</span>;
+  return <a href={linkTo(by === "key" ? "keys" : "changes", name)}>{keyLabel(name)}</a>;
 }

@@ -1,40 +1,46 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { escaped, excerpt } from "../../bytes-text.ts";
+import { escaped, excerpt, keyLabel } from "../../bytes-text.ts";
 import { counted, formatNumber, span } from "../../format.ts";
 import type { Contender, LeaseRow, LockRow } from "../../listings.ts";
-import { ListEnd, usePages } from "../keys/paging.tsx";
-import { useAnswer, usePoll } from "../polling.ts";
+import { firstOf } from "../../pages.ts";
+import { ListEnd } from "../keys/paging.tsx";
+import { staleIf, usePoll } from "../polling.ts";
 import { linkTo } from "../route.ts";
 import { useViewer } from "../viewer.ts";
 import { type Column, Table } from "./table.tsx";
 
 const POLL_MS = 5_000;
 const LEASE_ROWS = 50;
-const EXCERPT_BYTES = 80;
+const EXCERPT_BYTES = 200;
 
 const LOCK_COLUMNS: readonly Column<LockRow>[] = [
-  { title: "Name", kind: "wide", cell: ({ name }) => <code>{escaped(name)}</code> },
-  { title: "Who", kind: "wide", cell: (lock) => <Queue key={escaped(lock.name)} lock={lock} /> },
-  { title: "Waiting", kind: "figure", cell: ({ waiting }) => formatNumber(waiting) },
-  { title: "Token", kind: "figure", cell: ({ fencingToken }) => `${fencingToken}` },
-  { title: "Lease", kind: "figure", cell: ({ lease }) => `${lease}` },
-  { title: "Time left", kind: "figure", cell: ({ timeLeftMs }) => span(timeLeftMs) },
+  { title: "Name", kind: "wide", cell: ({ name }) => <code>{keyLabel(name)}</code> },
+  { title: "Who", kind: "wide", cell: (lock) => <Queue lock={lock} /> },
+  { title: "Waiting", kind: "numeric", cell: ({ waiting }) => formatNumber(waiting) },
+  { title: "Token", kind: "numeric", cell: ({ fencingToken }) => `${fencingToken}` },
+  { title: "Lease", kind: "numeric", cell: ({ lease }) => `${lease}` },
+  { title: "Time left", kind: "numeric", cell: ({ timeLeftMs }) => span(timeLeftMs) },
 ];
 
 const LEASE_COLUMNS: readonly Column<LeaseRow>[] = [
   { title: "Lease", cell: ({ id }) => `${id}` },
-  { title: "Keys", kind: "wide", cell: (lease) => <Attached key={lease.id} lease={lease} /> },
-  { title: "Lasts", kind: "figure", cell: ({ ttlMs }) => span(ttlMs) },
-  { title: "Time left", kind: "figure", cell: ({ timeLeftMs }) => span(timeLeftMs) },
+  { title: "Keys", kind: "wide", cell: (lease) => <Attached lease={lease} /> },
+  { title: "Lasts", kind: "numeric", cell: ({ ttlMs }) => span(ttlMs) },
+  { title: "Time left", kind: "numeric", cell: ({ timeLeftMs }) => span(timeLeftMs) },
 ];
 
 /** The locks and elections with their holders, and the leases. Both update live. */
 export function LocksView(): VNode {
   const { api } = useViewer();
-  const polled = usePoll(() => api.locks(), POLL_MS);
-  const { value: held, problem } = polled;
-  const leases = usePages(() => api.leases(), LEASE_ROWS, polled);
+  const { value: held, problem } = usePoll(() => api.locks(), POLL_MS);
+  const [wanted, setWanted] = useState(LEASE_ROWS);
+  const polled = usePoll(() => firstOf(api.leases(), wanted + 1), POLL_MS, wanted);
+  const leases = {
+    items: polled.value?.slice(0, wanted),
+    problem: polled.problem,
+    ...(polled.value?.[wanted] && { more: () => setWanted(wanted + LEASE_ROWS) }),
+  };
   return (
     <>
       <section class="card stack">
@@ -42,6 +48,7 @@ export function LocksView(): VNode {
         <Table
           label="Locks"
           columns={LOCK_COLUMNS}
+          keyOf={({ name }) => escaped(name)}
           paged={{ items: held?.locks, problem }}
           empty="No lock is held."
         />
@@ -49,7 +56,13 @@ export function LocksView(): VNode {
       </section>
       <section class="card stack">
         <h1>Leases</h1>
-        <Table label="Leases" columns={LEASE_COLUMNS} paged={leases} empty="There are no leases." />
+        <Table
+          label="Leases"
+          columns={LEASE_COLUMNS}
+          keyOf={({ id }) => id}
+          paged={leases}
+          empty="There are no leases."
+        />
       </section>
     </>
   );
@@ -64,11 +77,14 @@ function Queue({ lock: { name, fencingToken, waiting } }: { readonly lock: LockR
   );
   if (queue === undefined) return <ListEnd paged={{ problem }} empty="" />;
   return (
-    <ul class="attached">
+    <ul class={`attached ${staleIf(problem)}`}>
       {queue.map(({ lease, value, principal }, place) => (
         <li key={lease}>
-          {principal ?? `lease ${lease}`} <span class="muted">{place === 0 ? "holds" : "waits"}</span>{" "}
-          {excerpt(value, EXCERPT_BYTES)}
+          {excerpt(value, EXCERPT_BYTES) || (principal ?? `lease ${lease}`)}{" "}
+          <span class="muted">
+            {place === 0 ? "holds" : "waits"}
+            {value.length > 0 && principal !== undefined && ` as ${principal}`}
+          </span>
         </li>
       ))}
       {waiting >= queue.length && <li class="muted">and {formatNumber(waiting + 1 - queue.length)} more</li>}
@@ -78,7 +94,7 @@ function Queue({ lock: { name, fencingToken, waiting } }: { readonly lock: LockR
 
 function Attached({ lease }: { readonly lease: LeaseRow }): VNode {
   const [isOpen, setOpen] = useState(false);
-  if (lease.keyCount === 0) return <span class="muted">no keys</span>;
+  if (lease.keyCount === 0 && !isOpen) return <span class="muted">no keys</span>;
   return (
     <details onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>{counted(lease.keyCount, "key")}</summary>
@@ -89,13 +105,13 @@ function Attached({ lease }: { readonly lease: LeaseRow }): VNode {
 
 function Keys({ lease: { id, keyCount } }: { readonly lease: LeaseRow }): VNode {
   const { api } = useViewer();
-  const { value: keys, problem } = useAnswer(() => api.keysOfLease(id), keyCount);
+  const { value: keys, problem } = usePoll(() => api.keysOfLease(id), POLL_MS, keyCount);
   return (
     <>
-      <ul class="attached">
+      <ul class={`attached ${staleIf(problem)}`}>
         {keys?.map((key) => (
           <li key={escaped(key)}>
-            <a href={linkTo("keys", key)}>{escaped(key)}</a>
+            <a href={linkTo("keys", key)}>{keyLabel(key)}</a>
           </li>
         ))}
         {keys && keys.length < keyCount && (

@@ -1,5 +1,5 @@
 import type { VNode } from "preact";
-import { escaped } from "../../bytes-text.ts";
+import { keyLabel } from "../../bytes-text.ts";
 import { span } from "../../format.ts";
 import type { PrincipalRow } from "../../listings.ts";
 import { usePoll } from "../polling.ts";
@@ -21,12 +21,12 @@ const COLUMNS: readonly Column<PrincipalRow>[] = [
         <span class="muted">{role === "none" ? "none" : "all keys"}</span>
       ) : (
         <a href={linkTo("space", prefix)}>
-          <code>{escaped(prefix)}</code>
+          <code>{keyLabel(prefix)}</code>
         </a>
       ),
   },
   { title: "Also", kind: "wide", cell: ({ also }) => also },
-  { title: "Old token valid for", kind: "figure", cell: ({ graceLeftMs }) => span(graceLeftMs) },
+  { title: "Old token valid for", kind: "numeric", cell: ({ graceLeftMs }) => span(graceLeftMs) },
 ];
 
 /** The principals and their permissions, as `kvadm key ls` shows them. */
@@ -39,6 +39,7 @@ export function PrincipalsView(): VNode {
       <Table
         label="Principals"
         columns={COLUMNS}
+        keyOf={({ id }) => id}
         paged={{ items, problem }}
         empty="There are no principals. Create one with kvadm key create."
       />

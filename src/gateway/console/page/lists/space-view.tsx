@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
 import { startsWith } from "../../api.ts";
-import { escaped, unescaped } from "../../bytes-text.ts";
+import { escaped, keyLabel, unescaped } from "../../bytes-text.ts";
 import { formatNumber, size } from "../../format.ts";
 import type { Space } from "../../listings.ts";
 import { Facts } from "../facts.tsx";
@@ -12,7 +12,7 @@ import { useViewer } from "../viewer.ts";
 import { type Column, Legend, Share, Table } from "./table.tsx";
 
 const FIELDS: readonly Field[] = [
-  { kind: "text", name: "at", label: "Prefix", example: "all keys" },
+  { kind: "prefix", name: "at", label: "Prefix", example: "all keys" },
   {
     kind: "choice",
     name: "separator",
@@ -52,20 +52,20 @@ function Folder({ route }: { readonly route: Route }): VNode {
           {name.length === 0 ? (
             <span class="muted">the rest</span>
           ) : (
-            <a href={linkOf(name)}>{escaped(name.subarray(prefix.length))}</a>
+            <a href={linkOf(name)}>{keyLabel(name.subarray(prefix.length))}</a>
           )}
           <Share parts={[bytes / total, historyBytes / total]} />
         </span>
       ),
     },
-    ...Object.entries(NUMBERS).map(([title, cell]) => ({ title, kind: "figure", cell }) as const),
+    ...Object.entries(NUMBERS).map(([title, cell]) => ({ title, kind: "numeric", cell }) as const),
   ];
   const top = prefixes.find((readable) => startsWith(prefix, readable)) ?? root;
   const above = prefix.subarray(0, prefix.subarray(0, -1).lastIndexOf(separator[0] ?? 0) + 1);
   return (
     <>
       <div class="bar">
-        <h1 class="grow">{prefix.length === 0 ? "All keys" : <span class="key">{escaped(prefix)}</span>}</h1>
+        <h1 class="grow">{prefix.length === 0 ? "All keys" : <span class="key">{keyLabel(prefix)}</span>}</h1>
         {prefix.length > top.length && (
           <a href={linkTo("space", above.length < top.length ? top : above, settings)} aria-keyshortcuts="u">
             ↑ Up
@@ -79,6 +79,7 @@ function Folder({ route }: { readonly route: Route }): VNode {
       <Table
         label="Space"
         columns={columns}
+        keyOf={({ name }) => escaped(name)}
         paged={{ items: rowsOf(space) }}
         empty={
           total === 0

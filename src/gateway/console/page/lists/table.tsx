@@ -1,27 +1,34 @@
 import type { ComponentChildren, VNode } from "preact";
 import { ListEnd, type Paged } from "../keys/paging.tsx";
+import { staleIf } from "../polling.ts";
 
 export interface Column<Row> {
   readonly title: string;
-  /** A `figure` is aligned right. A `wide` column takes the free space, and on a phone a line of its own. */
-  readonly kind?: "figure" | "wide";
+  /** A `numeric` column is aligned right. `wide` columns share the free space, and on a phone each takes a line. */
+  readonly kind?: "numeric" | "wide";
   readonly cell: (row: Row) => ComponentChildren;
 }
+
+/** No column can take the space of another. */
+const TRACKS = { text: "fit-content(22%)", numeric: "max-content", wide: "minmax(20%, 1fr)" } as const;
 
 interface TableProps<Row> {
   readonly label: string;
   readonly columns: readonly Column<Row>[];
+  /** Identifies a row, which keeps its state and the focus while others come and go. */
+  readonly keyOf: (row: Row) => string | number;
   readonly paged: Paged<Row>;
   readonly empty: string;
 }
 
 /** Rows, or the reason why there are none. On a narrow screen each row becomes a block, labeled by `data-label`. */
-export function Table<Row>({ label, columns, paged, empty }: TableProps<Row>): VNode {
-  const { items = [] } = paged;
+export function Table<Row>({ label, columns, keyOf, paged, empty }: TableProps<Row>): VNode {
+  const { items = [], problem } = paged;
+  const gridTemplateColumns = columns.map(({ kind }) => TRACKS[kind ?? "text"]).join(" ");
   return (
     <>
       {items.length > 0 && (
-        <table class="list" aria-label={label}>
+        <table class={`list ${staleIf(problem)}`} style={{ gridTemplateColumns }} aria-label={label}>
           <thead>
             <tr>
               {columns.map(({ title, kind }) => (
@@ -32,8 +39,8 @@ export function Table<Row>({ label, columns, paged, empty }: TableProps<Row>): V
             </tr>
           </thead>
           <tbody>
-            {items.map((row, index) => (
-              <tr key={index}>
+            {items.map((row) => (
+              <tr key={keyOf(row)}>
                 {columns.map(({ title, kind, cell }) => (
                   <td key={title} class={kind} data-label={title}>
                     {cell(row)}

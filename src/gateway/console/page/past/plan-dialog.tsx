@@ -1,7 +1,7 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { counted, formatNumber } from "../../format.ts";
-import { type Problem, problemOf } from "../../problem.ts";
+import { failureText, type Problem, problemOf } from "../../problem.ts";
 import type { PlanReport } from "../../reports.ts";
 import { Facts } from "../facts.tsx";
 import { Notice } from "../notice.tsx";
@@ -15,9 +15,7 @@ const ACTIONS = {
 } as const;
 
 type Attempt =
-  | { readonly kind: "none" | "busy" }
-  | { readonly kind: "failed"; readonly problem: Problem }
-  | { readonly kind: "done"; readonly result: PlanReport };
+  { readonly kind: "none" | "busy" | "failed" } | { readonly kind: "done"; readonly result: PlanReport };
 
 interface PlanProps {
   readonly pointInTime: string;
@@ -48,6 +46,7 @@ export function PlanDialog({
   const dialog = useRef<HTMLDialogElement>(null);
   const closing = useRef<HTMLButtonElement>(null);
   const [attempt, setAttempt] = useState<Attempt>({ kind: "none" });
+  const [failures, setFailures] = useState<readonly Problem[]>([]);
   const result = attempt.kind === "done" ? attempt.result : undefined;
   useLayoutEffect(() => dialog.current?.showModal(), []);
   useLayoutEffect(() => closing.current?.focus(), [result]);
@@ -56,11 +55,15 @@ export function PlanDialog({
     setAttempt({ kind: "busy" });
     await apply(plan).then(
       (done) => setAttempt({ kind: "done", result: done }),
-      (error) => setAttempt({ kind: "failed", problem: problemOf(error) }),
+      (error) => {
+        setAttempt({ kind: "failed" });
+        setFailures([...failures, problemOf(error)]);
+      },
     );
   };
   const shown = result ?? plan;
-  const count = (plan?.put ?? 0) + (plan?.delete ?? 0);
+  const { put = 0, delete: deleted = 0 } = plan ?? {};
+  const uncertainty = `The restore did not finish, and some ${noun}s may already be restored`;
   return (
     <dialog ref={dialog} class="card" aria-label="Restore" onClose={onClose}>
       <div class="stack">
@@ -71,22 +74,23 @@ export function PlanDialog({
         {children(attempt)}
         {result === undefined && (
           <p class="muted">
-            The old values are written as new changes. Any {noun} that changes after this plan is left alone.
+            {put > 0 && "The old values are written as new changes. "}Any {noun} that changes after this plan
+            is left alone.
           </p>
         )}
-        <Notice text={attempt.kind === "failed" ? failureText(attempt.problem, noun) : problem?.detail} />
+        <Notice text={attempt.kind === "failed" ? failureText(failures, uncertainty) : problem?.detail} />
         <div class="bar buttons">
           <button type="button" ref={closing} onClick={() => dialog.current?.close()}>
             {attempt.kind === "none" ? "Cancel" : "Close"}
           </button>
-          {result === undefined && count > 0 && (
+          {result === undefined && put + deleted > 0 && (
             <button
               type="button"
-              class="primary"
+              class={deleted > 0 ? "primary critical" : "primary"}
               aria-disabled={isBlocked || attempt.kind === "busy"}
               onClick={begin}
             >
-              {attempt.kind === "busy" ? "Restoring…" : `Restore ${counted(count, noun)}`}
+              {attempt.kind === "busy" ? "Restoring…" : actionOf(put, deleted, noun)}
             </button>
           )}
         </div>
@@ -108,8 +112,8 @@ function Steps({ plan, isDone }: { readonly plan: PlanReport; readonly isDone: b
     <>
       <Facts facts={facts} />
       <ul class="value steps" aria-label="Steps">
-        {steps.map(({ name, action, detail }) => (
-          <li key={name}>
+        {steps.map(({ name, action, detail }, index) => (
+          <li key={index}>
             <span class={`pill kind ${ACTIONS[action].tone}`}>{ACTIONS[action].label}</span>
             <span>
               {name} <span class="muted">{detail}</span>
@@ -122,7 +126,7 @@ function Steps({ plan, isDone }: { readonly plan: PlanReport; readonly isDone: b
   );
 }
 
-/** A restore takes several writes, so any failure may come after some of them. */
-function failureText({ detail }: Problem, noun: string): string {
-  return `The restore did not finish, and some ${noun}s may already be restored: ${detail}. It is safe to press the button again.`;
+function actionOf(put: number, deleted: number, noun: string): string {
+  if (put === 0) return `Delete ${counted(deleted, noun)}`;
+  return `Restore ${counted(put, noun)}${deleted === 0 ? "" : ` and delete ${formatNumber(deleted)}`}`;
 }

@@ -1,7 +1,7 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import type { Restore } from "../../api.ts";
-import { escaped } from "../../bytes-text.ts";
+import { keyLabel } from "../../bytes-text.ts";
 import { useAnswer } from "../polling.ts";
 import { useViewer } from "../viewer.ts";
 import { PlanDialog } from "./plan-dialog.tsx";
@@ -25,7 +25,7 @@ export function RestoreDialog({ prefix, from, scope, isNamed, pointInTime, onClo
     <PlanDialog
       key={only}
       pointInTime={only === undefined ? pointInTime : "just before the last restore"}
-      subject={escaped(prefix) || "All keys"}
+      subject={keyLabel(prefix) || "All keys"}
       noun="key"
       planned={planned}
       isBlocked={!isConfirmed}
@@ -48,7 +48,7 @@ export function RestoreDialog({ prefix, from, scope, isNamed, pointInTime, onClo
               />
               {!isNamed && (
                 <Check
-                  label={`I entered no prefix, and want to restore all keys${prefix.length === 0 ? "" : ` below ${escaped(prefix)}`}`}
+                  label={`I entered no prefix, and want to restore all keys${prefix.length === 0 ? "" : ` below ${keyLabel(prefix)}`}`}
                   isOn={isConfirmed}
                   onChange={setConfirmed}
                 />
