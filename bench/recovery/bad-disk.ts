@@ -1,6 +1,7 @@
-import { mkdirSync, rmSync, statfsSync } from "node:fs";
+import { mkdirSync, rmSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { present } from "../../src/core/base/assert.ts";
+import { diskSpace } from "../../src/system/io/disk-space.ts";
 import { outputOf } from "../../test/framework/processes/processes.ts";
 import type { Contender } from "./contender.ts";
 import { settle } from "./faults.ts";
@@ -17,8 +18,7 @@ interface Disk {
 export type DiskFault = (disk: Disk, seconds: number) => Promise<unknown>;
 
 export const NEARLY_FULL: DiskFault = async ({ data }, seconds) => {
-  const { bavail, bsize } = statfsSync(data);
-  await outputOf(["fallocate", "--length", `${bavail * bsize - LEFT_BYTES}`, `${data}/ballast`]);
+  await outputOf(["fallocate", "--length", `${diskSpace(data).freeBytes - LEFT_BYTES}`, `${data}/ballast`]);
   await sleep(1000 * seconds);
   rmSync(`${data}/ballast`);
 };

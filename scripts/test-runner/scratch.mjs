@@ -16,8 +16,8 @@ function scratchParent() {
   const mounts = readFileSync("/proc/mounts", "utf8").split("\n");
   const mount = mounts.findLast((line) => line.includes(` ${MEMORY} tmpfs rw`));
   if (mount === undefined || mount.includes("noexec")) return tmpdir();
-  const { bavail, bsize } = statfsSync(MEMORY);
-  return bavail * bsize >= MEMORY_FREE_BYTES_MIN ? MEMORY : tmpdir();
+  const { bavail, frsize } = statfsSync(MEMORY);
+  return bavail * frsize >= MEMORY_FREE_BYTES_MIN ? MEMORY : tmpdir();
 }
 
 export function makeScratch() {

@@ -55,6 +55,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     files: [
       "src/system/files/descriptors.ts",
       "src/system/files/owner.ts",
+      "src/system/io/disk-space.ts",
       "src/system/io/kernel/file-lock.ts",
       "src/system/io/lmdb-engine.ts",
     ],
@@ -92,7 +93,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
         outside: ["lmdb", "node:crypto", "node:fs", "node:path", "node:url"],
       },
       "src/system/io/kernel/": { parts: [], outside: ["koffi", "node:fs", "node:os", "node:util"] },
-      "src/system/io/disk-space.ts": { parts: [], outside: ["node:fs", "node:child_process"] },
+      "src/system/io/disk-space.ts": { parts: [], outside: ["node:fs"] },
       "src/system/io/memory-usage.ts": { parts: [], outside: ["node:v8"] },
       "src/system/io/private-file.ts": { parts: [], outside: ["node:fs"] },
       "src/system/io/spent-buffers.ts": { parts: [], outside: ["node:v8"] },

@@ -1,4 +1,3 @@
-import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, statfsSync, statSync } from "node:fs";
 import type { MetricEntry } from "../../core/base/metrics.ts";
@@ -6,11 +5,12 @@ import type { DiskSpace, FileSystemSpace } from "../../core/base/seams.ts";
 
 /** Space available to this process on a directory's file system. */
 export function diskSpace(directory: string): FileSystemSpace {
-  const { bavail, blocks, files, ffree } = statfsSync(directory);
-  const blockBytes = blockBytesOf(directory);
+  // Blocks are counted in fragments. `bsize` is the preferred I/O size, which is 256 times larger on some file systems,
+  // but Node 26.0 reports nothing else.
+  const { bavail, blocks, bsize, frsize = bsize, files, ffree } = statfsSync(directory);
   return {
-    freeBytes: blockBytes * bavail,
-    totalBytes: blockBytes * blocks,
+    freeBytes: frsize * bavail,
+    totalBytes: frsize * blocks,
     ...(files > 0 && { freeInodes: ffree }),
   };
 }
@@ -78,21 +78,6 @@ function deviceOf(directory: string): string {
   } finally {
     closeSync(file);
   }
-}
-
-const blockBytesByDirectory = new Map<string, number>();
-
-/**
- * The file system's block size. Node reports only the preferred I/O size, which is 256 times larger on some network
- * file systems; `stat` reports both. Queried only once, since it does not change.
- */
-export function blockBytesOf(directory: string): number {
-  const known = blockBytesByDirectory.get(directory);
-  if (known !== undefined) return known;
-  const { stdout } = spawnSync("stat", ["-f", "-c", "%S", "--", directory], { encoding: "utf8" });
-  const bytes = Number(stdout) || statfsSync(directory).bsize;
-  blockBytesByDirectory.set(directory, bytes);
-  return bytes;
 }
 
 function sizeOf(file: string): number {

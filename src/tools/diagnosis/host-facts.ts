@@ -12,7 +12,7 @@ import {
   uptime,
 } from "node:os";
 import { VERSION } from "../../core/base/version.ts";
-import { blockBytesOf } from "../../system/io/disk-space.ts";
+import { diskSpace } from "../../system/io/disk-space.ts";
 import { sourceRevision } from "./source-revision.ts";
 
 const SYSCTLS = [
@@ -33,8 +33,8 @@ const JOURNAL_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Describes this host in `NAME: VALUE` lines. */
 export function hostFacts(directory: string): string {
-  const { blocks, bavail, type: fileSystem } = statfsSync(directory);
-  const blockBytes = blockBytesOf(directory);
+  const { totalBytes, freeBytes } = diskSpace(directory);
+  const fileSystem = statfsSync(directory).type.toString(16);
   const facts: readonly (readonly [string, string])[] = [
     ["kvd", `${VERSION}, ${sourceRevision()}`],
     ["node", `${process.version} (${process.execPath})`],
@@ -51,10 +51,7 @@ export function hostFacts(directory: string): string {
     ["memory", `${totalmem()} bytes, ${freemem()} free`],
     ["up", `${Math.floor(uptime())} s`],
     ["clock", new Date().toISOString()],
-    [
-      "disk",
-      `${directory}: ${blockBytes * blocks} bytes, ${blockBytes * bavail} free, file system ${fileSystem.toString(16)}`,
-    ],
+    ["disk", `${directory}: ${totalBytes} bytes, ${freeBytes} free, file system ${fileSystem}`],
     ...SYSCTLS.map((name) => [name, fileText(`/proc/sys/${name.replaceAll(".", "/")}`).trim()] as const),
   ];
   return facts.map(([name, value]) => `${name}: ${value}\n`).join("");

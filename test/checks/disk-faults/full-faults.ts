@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
-import { closeSync, mkdirSync, openSync, rmSync, statfsSync, writeSync } from "node:fs";
+import { closeSync, mkdirSync, openSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
+import { diskSpace } from "../../../src/system/io/disk-space.ts";
 import { type Bench, lastLine } from "./bench.ts";
 import { Deviation, type Fault } from "./fault.ts";
 
@@ -160,8 +161,7 @@ class Ballast {
   }
 
   get #freeBytes(): number {
-    const { bavail, bsize } = statfsSync(this.#mount);
-    return bavail * bsize;
+    return diskSpace(this.#mount).freeBytes;
   }
 }
 

@@ -1,10 +1,11 @@
-import { cpSync, readdirSync, rmSync, statfsSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { present } from "../../../src/core/base/assert.ts";
 import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import type { SnapshotSpace } from "../../../src/node/storage/snapshot.ts";
+import { diskSpace } from "../../../src/system/io/disk-space.ts";
 import { deps, receiveWhole } from "../../framework/storage/storage-fixture.ts";
 
 /**
@@ -18,8 +19,7 @@ const LITTLE_BYTES = 300 * 1024;
 
 function fill(leftBytes: number): void {
   rmSync(ballast, { force: true });
-  const { bavail, bsize } = statfsSync(disk);
-  writeFileSync(ballast, new Uint8Array(bavail * bsize - leftBytes));
+  writeFileSync(ballast, new Uint8Array(diskSpace(disk).freeBytes - leftBytes));
 }
 
 const copiesIn = (path: string): string =>

@@ -1,7 +1,9 @@
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, statfsSync, symlinkSync, writeFileSync } from "node:fs";
+import fs, { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
+import { SYSTEM_FILES } from "../../../src/node/storage/directory/files.ts";
 import { diskGauge, diskSpace } from "../../../src/system/io/disk-space.ts";
 
 t.test("a file system has some bytes, and not more of them free than there are", async (t) => {
@@ -12,15 +14,16 @@ t.test("a file system has some bytes, and not more of them free than there are",
 });
 
 t.test("blocks are counted in the file system's own unit, not in what it likes to transfer", async (t) => {
-  const directory = t.testdir({ bin: { stat: "#!/bin/sh\necho 512\n" }, data: {} });
-  chmodSync(join(directory, "bin/stat"), 0o755);
-  const { PATH } = process.env;
-  process.env["PATH"] = `${directory}/bin:${PATH}`;
+  const reported = { ...fs.statfsSync(tmpdir()), bsize: 2 ** 20, frsize: 512, blocks: 8, bavail: 3 };
+  const { statfsSync } = fs;
+  Object.assign(fs, { statfsSync: () => reported });
+  syncBuiltinESMExports();
   t.teardown(() => {
-    process.env["PATH"] = PATH;
+    Object.assign(fs, { statfsSync });
+    syncBuiltinESMExports();
   });
-  const { blocks } = statfsSync(directory);
-  t.equal(diskSpace(join(directory, "data")).totalBytes, 512 * blocks);
+  t.match(diskSpace(tmpdir()), { totalBytes: 4096, freeBytes: 1536 });
+  t.equal(SYSTEM_FILES.freeBytes(tmpdir()), 1536);
 });
 
 t.test("the log's file is measured, and each directory that is a link to another disk", async (t) => {

@@ -2,6 +2,7 @@ import * as fs from "node:fs";
 import { open, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { DESCRIPTORS } from "../../../system/files/descriptors.ts";
+import { diskSpace } from "../../../system/io/disk-space.ts";
 import type { Files, SectorFile } from "../disk.ts";
 import { isOutOfSpace } from "./data-directory-error.ts";
 
@@ -68,8 +69,7 @@ function sectorFile(file: number): SectorFile {
 /** Falls back to the parent, because a node must keep running if its directory is deleted or locked under it. */
 function freeBytes(path: string): number {
   try {
-    const { bavail, bsize } = fs.statfsSync(path);
-    return bavail * bsize;
+    return diskSpace(path).freeBytes;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if ((code !== "ENOENT" && code !== "EACCES") || dirname(path) === path) throw error;

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { existsSync, rmSync, statfsSync, statSync } from "node:fs";
+import { existsSync, rmSync, statSync } from "node:fs";
 import { createServer } from "node:net";
 import { networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
@@ -18,6 +18,7 @@ import { restoredClusterId } from "../../../node/storage/state/initial-state.ts"
 import type { AuthStore } from "../../../system/etcd-protocol/auth-store.ts";
 import { asOwner } from "../../../system/files/owner.ts";
 import { nearestDirectory } from "../../../system/files/whole-file.ts";
+import { diskSpace } from "../../../system/io/disk-space.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../system/io/system-random.ts";
 import { formatBytes } from "../../monitor/status-table.ts";
@@ -78,8 +79,7 @@ export async function prepare(
     await demandWritable(directory);
   lockDatabase(member)?.();
   const neededBytes = SPACE_FACTOR * statSync(databasePath(member)).size;
-  const { bavail, bsize } = statfsSync(nearestDirectory(directory));
-  if (bavail * bsize < neededBytes) {
+  if (diskSpace(nearestDirectory(directory)).freeBytes < neededBytes) {
     const message = `the migration needs ${formatBytes(neededBytes)} of free space for '${directory}': free up space, or defragment etcd`;
     throw localError("no_space", message);
   }

@@ -1,4 +1,3 @@
-import { statfsSync } from "node:fs";
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
@@ -6,6 +5,7 @@ import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { keyText } from "../../../../src/core/kv/key-text.ts";
 import { openStateThread } from "../../../../src/node/daemon/state-thread.ts";
 import { ReplacedDrop } from "../../../../src/node/storage/state/replaced-drop.ts";
+import { diskSpace } from "../../../../src/system/io/disk-space.ts";
 import { del, text } from "../../../framework/fixtures/test-state.ts";
 import {
   afterEachPiece,
@@ -28,8 +28,7 @@ const NO_COPIES = {
 
 /** A reserve that the disk is below, but that leaves a trim room to move values. */
 function reserveAbove(path: string): number {
-  const { bavail, bsize } = statfsSync(path);
-  return 2 * bavail * bsize;
+  return 2 * diskSpace(path).freeBytes;
 }
 
 /** Every tenth value is large. All have left the history, and one slot has replaced them. */
