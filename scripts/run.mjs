@@ -5,6 +5,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { isUserSetting } from "./test-runner/isolation.mjs";
 
 const ROOT = join(import.meta.dirname, "..");
 
@@ -152,6 +153,12 @@ if (!Object.hasOwn(PROGRAMS[kind], name)) {
   else console.log(list);
   process.exit(isUnknown || args.some((flag) => flag !== "--help") ? 2 : 0);
 }
+
+// The user's settings would reach the nodes and commands that the program starts. An attached benchmark starts none.
+const isForCheck = (variable) => /^KVD_(?:SYSTEMD_|CONTAINERS_|NODE$)/.test(variable);
+if (!args.some((word) => word.startsWith("--attach")))
+  for (const variable of Object.keys(process.env))
+    if (isUserSetting(variable) && !isForCheck(variable)) delete process.env[variable];
 
 const [program] = PROGRAMS[kind][name];
 // The image of the containers builds kvd itself.

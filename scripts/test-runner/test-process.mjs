@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { chmodSync, copyFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { hidingWords, isUserSetting } from "./isolation.mjs";
 import { TESTS } from "./plan.mjs";
 import { makeScratch, removeScratch } from "./scratch.mjs";
 
@@ -15,6 +16,7 @@ const NOISE = /^\s*(?:ok \d|1\.\.\d|$)/;
 
 /** Tests keep all cores busy, so helper threads only cost them time. The daemons that tests start do not get these. */
 const ENGINE_FLAGS = ["--min-semi-space-size=32", "--max-semi-space-size=32", "--no-parallel-scavenge"];
+const [PROGRAM, ...WORDS] = [...hidingWords(), process.execPath, ...process.execArgv, ...ENGINE_FLAGS];
 
 /** A process that runs test files one after the other. It starts on demand, also after `end`. */
 export class TestProcess {
@@ -62,7 +64,14 @@ export class TestProcess {
 
   #start() {
     this.#scratch = makeScratch();
-    const env = { TAP_TIMEOUT: String(SILENT_SECONDS_MAX), ...process.env, TMPDIR: this.#scratch };
+    const inherited = Object.entries(process.env).filter(([name]) => !isUserSetting(name));
+    const env = {
+      TAP_TIMEOUT: String(SILENT_SECONDS_MAX),
+      ...Object.fromEntries(inherited),
+      TMPDIR: this.#scratch,
+      // The user's own has contexts, a command history and a list of backups.
+      HOME: this.#scratch,
+    };
     // Node reads these certificates at every start, which takes a tenth of a second, and no test needs them.
     delete env.NODE_EXTRA_CA_CERTS;
     // Under nohup, this would make the programs ignore the hang-ups that tests send.
@@ -74,7 +83,8 @@ export class TestProcess {
     env.NODE_OPTIONS = `${env.NODE_OPTIONS ?? ""} --require ${JSON.stringify(preload)}`;
     const child = fork(new URL("host.mjs", import.meta.url), {
       env,
-      execArgv: [...process.execArgv, ...ENGINE_FLAGS],
+      execPath: PROGRAM,
+      execArgv: WORDS,
       stdio: ["ignore", "pipe", "pipe", "ipc"],
     });
     this.#child = child;

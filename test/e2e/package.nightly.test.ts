@@ -43,12 +43,10 @@ function emptyMaps(directory: string): readonly string[] {
   });
 }
 
-/** Runs programs in `directory`, without this user's settings for npm and kvd. */
+/** Runs programs in `directory`, without this user's settings for npm. */
 function shellIn(directory: string) {
   mkdirSync(directory);
-  const inherited = Object.entries(process.env).filter(
-    ([name]) => !/^(?:npm_|KVD_|TAP|NODE_OPTIONS)/i.test(name),
-  );
+  const inherited = Object.entries(process.env).filter(([name]) => !/^(?:npm_|TAP|NODE_OPTIONS)/i.test(name));
   const settings = {
     npm_config_cache: join(directory, "cache"),
     npm_config_userconfig: join(directory, "npmrc"),

@@ -58,9 +58,8 @@ export class PseudoTerminal {
   #onShown: () => void = () => undefined;
 
   constructor(command: readonly string[], environment: Readonly<Record<string, string>>) {
-    const inherited = Object.entries(process.env).filter(([name]) => !/^(?:KVD_|KVCLI_|NO_COLOR)/.test(name));
     this.#bridge = spawn("python3", ["-c", BRIDGE, ...command], {
-      env: { ...Object.fromEntries(inherited), TERM: "xterm", ...environment },
+      env: { ...process.env, TERM: "xterm", ...environment },
       stdio: ["pipe", "pipe", "inherit"],
     });
     this.#bridge.stdin?.on("error", () => undefined);

@@ -21,11 +21,7 @@ function installed(t: { teardown(act: () => void): void }) {
   symlinkSync(launch, join(root, "kvcli"));
   const run = (content: string | Uint8Array) => {
     writeFileSync(settings, content);
-    const { KVD_NODE: _, ...env } = process.env;
-    const { status, stdout, stderr } = spawnSync(join(root, "kvcli"), ["get", "a b"], {
-      env,
-      encoding: "utf8",
-    });
+    const { status, stdout, stderr } = spawnSync(join(root, "kvcli"), ["get", "a b"], { encoding: "utf8" });
     return { status, stdout: stdout.replace(join(root, "lib"), "LIB"), stderr };
   };
   return { root, node, run };

@@ -1,4 +1,4 @@
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import {
   cpSync,
   existsSync,
@@ -13,11 +13,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import t, { type Test } from "tap";
+import { noHostNetworkReason } from "../framework/machines/host-network.ts";
 import { endOf } from "../framework/processes/programs.ts";
 import { REPOSITORY } from "../framework/repository.ts";
 
-/** Starts a copy of the runner on test files with these names and bodies. */
-function start(t: Test, files: Readonly<Record<string, string>>, ...words: string[]) {
+/** The directory of a copy of the runner, with test files of these names and bodies. */
+function runnerWith(t: Test, files: Readonly<Record<string, string>>): string {
   const cwd = mkdtempSync(join(tmpdir(), "kvd-runner-"));
   t.teardown(() => rmSync(cwd, { recursive: true }));
   for (const part of ["scripts", "package.json"])
@@ -27,7 +28,11 @@ function start(t: Test, files: Readonly<Record<string, string>>, ...words: strin
     mkdirSync(join(cwd, "build/test", directory), { recursive: true });
   for (const [name, body] of Object.entries(files))
     writeFileSync(join(cwd, `build/test/${name}.test.js`), `import t from "tap";\n${body}`);
-  return startIn(cwd, ...words);
+  return cwd;
+}
+
+function start(t: Test, files: Readonly<Record<string, string>>, ...words: string[]) {
+  return startIn(runnerWith(t, files), ...words);
 }
 
 function startIn(cwd: string, ...words: string[]) {
@@ -111,6 +116,25 @@ t.test("an array in a pattern matches only an array of its length", async (t) =>
   const { stdout } = await start(t, { ...failing, passes }).ended;
   const failed = [...stdout.matchAll(/^failed: (\w+)/gm)].map(([, name]) => name);
   t.strictSame(failed.sort(), Object.keys(failing).sort());
+});
+
+const skip = noHostNetworkReason();
+t.test("a test sees neither its user's settings nor the machine's node", { skip }, async (t) => {
+  const cwd = runnerWith(t, {
+    alone: `import { createSocket } from "node:dgram";
+      import { once } from "node:events";
+      import { readdirSync } from "node:fs";
+      t.notMatch(Object.values(process.env).join(), "of-the-user");
+      t.same(readdirSync("/var/lib/kvd"), []);
+      await once(createSocket("udp4").bind(7400, "127.0.0.1"), "listening");`,
+  });
+  const variables = ["KVD_KEY_FILE", "ETCDCTL_USER", "XDG_CONFIG_HOME", "HOME"];
+  const machine = `mount -t tmpfs tmpfs /var/lib; mkdir -p /var/lib/kvd/main
+    exec env ${variables.map((name) => `${name}=/of-the-user`).join(" ")} "$0" node.cjs`;
+  const node = 'require("node:dgram").createSocket("udp4").bind(7400, () => import("./scripts/test.mjs"))';
+  writeFileSync(join(cwd, "node.cjs"), node);
+  const words = ["--map-root-user", "--mount", "--net", "sh", "-ec", machine, process.execPath];
+  t.match(spawnSync("unshare", words, { cwd, encoding: "utf8" }), { stdout: /^1 passed, 0 failed/m });
 });
 
 t.test("a skipped test fails the run only with --no-skips", async (t) => {

@@ -29,10 +29,9 @@ export class Daemon {
   constructor({ dir, endpoint, extra = [], environment = {} }: DaemonOptions) {
     this.dir = dir;
     const own = ["--data-dir", dir, "--listen", endpoint, "--security", "auto", "--http-listen", "off"];
-    const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith("KVD_"));
     this.#child = spawn(process.execPath, [join(REPOSITORY, "bin", "kvd"), "start", ...own, ...extra], {
       stdio: ["ignore", "ignore", "pipe"],
-      env: { ...Object.fromEntries(inherited), ...environment },
+      env: { ...process.env, ...environment },
     });
     this.#child.stderr?.on("data", (chunk) => {
       this.#text += String(chunk);

@@ -170,8 +170,7 @@ export class Host {
   }
 
   #environment(): NodeJS.ProcessEnv {
-    const inherited = Object.entries(process.env).filter(([variable]) => !variable.startsWith("KVD_"));
-    return { ...Object.fromEntries(inherited), ...this.#variables, PATH: `${BIN}:${process.env["PATH"]}` };
+    return { ...process.env, ...this.#variables, PATH: `${BIN}:${process.env["PATH"]}` };
   }
 }
 

@@ -32,13 +32,9 @@ export function isInstalled(program: string): boolean {
     .some((directory) => existsSync(join(directory, program)));
 }
 
-/** Starts a child that is killed when this process exits. It inherits no settings of the user's own cluster. */
+/** Starts a child that is killed when this process exits. */
 export function startChild([program, ...args]: CommandLine, options: SpawnOptions): ChildProcess {
-  const inherited = Object.entries(process.env).filter(([name]) => !/^(KVD|ETCD)_/.test(name));
-  const child = spawn(program, args, {
-    ...options,
-    env: { ...Object.fromEntries(inherited), ...options.env },
-  });
+  const child = spawn(program, args, { ...options, env: { ...process.env, ...options.env } });
   children.add(child);
   child.once("exit", () => children.delete(child));
   return child;

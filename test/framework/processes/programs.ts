@@ -22,8 +22,7 @@ export function runProgram(
     readonly script?: string | undefined;
   } = {},
 ): Promise<Ended> {
-  const inherited = Object.entries(process.env).filter(([variable]) => !variable.startsWith("KVD_"));
-  const env = { ...Object.fromEntries(inherited), ...options.environment };
+  const env = { ...process.env, ...options.environment };
   const script = options.script ?? join(options.checkout ?? REPOSITORY, "bin", name);
   const child = spawn(process.execPath, [script, ...args], {
     env,
