@@ -95,7 +95,7 @@ function place(path, content) {
   renameSync(`${path}.new`, path);
 }
 
-async function chunksOf(entries, options = {}) {
+async function chunksOf(entries, { checks, ...options }) {
   const bundle = await rolldown({
     input: Object.fromEntries(
       entries.map((name) => [
@@ -107,7 +107,11 @@ async function chunksOf(entries, options = {}) {
     external: Object.keys(PROTOBUF),
     resolve: { symlinks: false },
     // yargs uses `import.meta.resolve` only for configuration files, which these programs do not give it.
-    checks: { emptyImportMeta: false },
+    checks: { emptyImportMeta: false, bundlerTimings: false, ...checks },
+    // Otherwise every user would see it during `npm ci`.
+    onwarn({ message }) {
+      throw new Error(message);
+    },
     plugins: [lazyStringWidth, nativeAgeCipher],
   });
   const { output } = await bundle.generate({
@@ -138,7 +142,8 @@ const SHORTENED = {
 const output = [
   ...(await chunksOf(ENTRIES, { minify: SHORTENED })),
   // A reference to another chunk is a getter call, and a put would make hundreds of them.
-  ...(await chunksOf(["cli/kvd"], startChunk("kvd"))),
+  // A node needs its settings at once, so it gains nothing where the other programs import their readers late.
+  ...(await chunksOf(["cli/kvd"], { ...startChunk("kvd"), checks: { ineffectiveDynamicImport: false } })),
   // Scripts start kvcli in loops, and shared chunks would make it load the other programs' code too.
   ...(await chunksOf(["cli/kvcli-main"], { ...startChunk("kvcli"), minify: true })),
 ];
