@@ -1,3 +1,4 @@
+import "../system/io/runtime.ts";
 import { Endpoint } from "../core/transport/endpoint.ts";
 import type { Credentials } from "../core/transport/handshake/keyring.ts";
 import { requireCipher } from "../system/io/ciphers.ts";

@@ -8,6 +8,7 @@ import t from "tap";
 import { openClient } from "../../src/client/open.ts";
 import { startTestServer } from "../../src/tools/dev/test-server.ts";
 import { startCluster } from "../framework/clusters/test-cluster.ts";
+import { documented } from "../framework/machines/statements.ts";
 import { REPOSITORY } from "../framework/repository.ts";
 import { tempDirectory } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
@@ -44,6 +45,28 @@ for (const [name, prelude] of Object.entries(SURROUNDINGS))
       });`;
     t.equal(await run("put.cjs", code, "--no-experimental-require-module"), "n1");
   });
+
+t.test("an older Node is refused when the library loads, unless Bun or Deno only imitates it", async (t) => {
+  const older = 'Object.defineProperty(process.versions, "node", { value: "20.20.2" });';
+  const flag = "--no-experimental-require-module";
+  for (const load of ['import("kvd/client")', 'require("kvd/client")', 'require("kvd/testing")']) {
+    await t.rejects(run("old.cjs", older + load, flag), /^Error: kvd needs Node 26 or later/m, load);
+    await t.resolves(run("old.cjs", `${older} process.versions.bun = "1"; ${load}`, flag), load);
+  }
+});
+
+t.test("the README's application starts while its first node is down", async (t) => {
+  const three = await startCluster(t, { isEncrypted: true });
+  await (await three.client()).put("app/workers", "4");
+  await three.kill("n1");
+  symlinkSync(join(REPOSITORY, "node_modules/zod"), join(project, "node_modules/zod"));
+  const code = documented("README.md", "Use the library")
+    .join("")
+    .replace(/10\.0\.0\.(\d)/g, (_, number) => `${three.endpoints()[number - 1]}`)
+    .replace("app.key", `${three.keyFile}`)
+    .replace("console.log(config)", "process.exit($&)");
+  t.equal(await run("app.mjs", code), "{ workers: 4 }");
+});
 
 t.test("import and require give the same class of errors", async (t) => {
   const code = `import("kvd/client").then(({ KvdError }) => console.log(KvdError === require("kvd/client").KvdError));`;
