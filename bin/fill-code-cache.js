@@ -16,7 +16,9 @@ rehearse();
 /** Runs the commands that have entries of their own against a throwaway node. Without one, they use the entries above. */
 function rehearse() {
   const dir = mkdtempSync(join(tmpdir(), "kvd-rehearsal-"));
-  const options = { env: { PATH: process.env.PATH }, timeout: 30_000 };
+  // The bundled Node may need the second variable to start.
+  const { PATH, LD_LIBRARY_PATH } = process.env;
+  const options = { env: { PATH, LD_LIBRARY_PATH }, timeout: 30_000 };
   const run = (program, ...args) => spawnSync(process.execPath, [join(__dirname, program), ...args], options);
   try {
     const up = run("kvadm", "dev", "up", "-n", "1", "--encrypted", "-d", dir, "-o", "json");

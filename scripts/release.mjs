@@ -39,7 +39,10 @@ for (const directory of [".", "./build/client"])
 const architecture = { x64: "amd64" }[process.arch] ?? process.arch;
 renameSync(join(TARGET, `kvd-${version}.tgz`), join(TARGET, `kvd-${version}-npm-linux-${architecture}.tgz`));
 console.error("building the packages for Linux");
-for (const options of [["--tarball"], ["--node", "system"]]) {
+for (const options of [
+  ["--tarball", "--release"],
+  ["--node", "system"],
+]) {
   const paths = outputOf(process.execPath, ["scripts/deb/make.mjs", ...options])
     .trim()
     .split("\n");

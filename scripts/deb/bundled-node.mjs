@@ -1,10 +1,11 @@
 // Decides whether a Node may go into the packages, and which libraries their binaries need.
 import { execFileSync } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 
-/** Every distribution with glibc has these, or offers libatomic. */
+/** Every distribution with glibc has these, except libatomic, which the packages bundle. */
 const COMMON_LIBRARY = /^(?:lib(?:c|m|dl|rt|pthread|gcc_s|stdc\+\+|atomic)|ld-linux[\w-]*)\.so\.\d+$/;
+export const ATOMIC = "libatomic.so.1";
 /** The last numbers of GLIBC_2.36 and GLIBCXX_3.4.30, which Debian 12 has. */
 const DEBIAN_12 = { glibc: 36, glibcxx: 30 };
 /** By major version, the first month without fixes. */
@@ -28,7 +29,10 @@ function needsOf(...binaries) {
   };
 }
 
-/** The binary, licence and version of the Node at `path`. Throws if it would not run on a stock Debian 12. */
+/**
+ * The binary, version and license file of the Node at `path`, and its libatomic if it needs one. Some installations lack the
+ * license. Throws if this Node would not run on a stock Debian 12.
+ */
 export function bundledNode(path) {
   const refusal = (why) =>
     new Error(
@@ -50,8 +54,18 @@ export function bundledNode(path) {
   if (glibc > DEBIAN_12.glibc || glibcxx > DEBIAN_12.glibcxx)
     throw refusal("it needs a newer C or C++ library than Debian 12 has");
   const licence = LICENCES.map((name) => join(binary, "../..", name)).find(existsSync);
-  if (licence === undefined) throw refusal(`its licence is not in ${join(binary, "../../LICENSE")}`);
-  return { binary, licence, version };
+  return { binary, licence, version, atomic: libraries.includes(ATOMIC) ? atomicOf(binary) : undefined };
+}
+
+/** The libatomic that `binary` loads here. If it belongs to a Debian package, also its license file and source package. */
+function atomicOf(binary) {
+  const path = realpathSync(/libatomic\S* => (.*) \(/.exec(outputOf("ldd", binary))[1]);
+  const licence = "/usr/share/doc/libatomic1/copyright";
+  if (!existsSync(licence)) return { path };
+  // biome-ignore lint/suspicious/noTemplateCurlyInString: this is the syntax of dpkg-query.
+  const format = "--showformat=${source:Package} (= ${source:Version})\n";
+  const [source] = outputOf("dpkg-query", "--show", format, "libatomic1").split("\n");
+  return { path, licence, source };
 }
 
 /** Undefined while this version of Node gets security fixes, or if its end is not known here. */
@@ -65,6 +79,7 @@ export function endOfLifeWarning(version, nowMs) {
 export function libraryPackages(binaries) {
   const { libraries, glibc, glibcxx } = needsOf(...binaries);
   const gcc = { 30: 12, 31: 13, 32: 13.2, 33: 14 }[glibcxx] ?? (glibcxx < 30 ? 11 : 15);
-  const atomic = libraries.includes("libatomic.so.1") ? ["libatomic1"] : [];
+  const isBundled = binaries.some((path) => basename(path) === ATOMIC);
+  const atomic = libraries.includes(ATOMIC) && !isBundled ? ["libatomic1"] : [];
   return [`libc6 (>= 2.${glibc})`, `libstdc++6 (>= ${gcc})`, ...atomic];
 }

@@ -7,7 +7,7 @@ import { basename, dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { gzipSync } from "node:zlib";
-import { bundledNode, endOfLifeWarning, libraryPackages } from "./bundled-node.mjs";
+import { ATOMIC, bundledNode, endOfLifeWarning, libraryPackages } from "./bundled-node.mjs";
 import { packagedDocuments } from "./documents.mjs";
 import { copyModule, productionModules } from "./production-modules.mjs";
 
@@ -19,7 +19,8 @@ const USAGE = `usage: npm run package:deb -- [OPTION...]
   --node system       bundle none, and depend on a package nodejs of version 26 or later
   --tarball           also write the same files as a tarball, for other distributions
   --compression none  build and install faster, for tests; by default xz
-  --revision N        the Debian revision; by default 1`;
+  --revision N        the Debian revision; by default 1
+  --release           fail if the license of Node or libatomic is not installed, since distribution requires it`;
 process.on("uncaughtException", ({ message }) => {
   console.error(`package: ${message}`);
   process.exit(1);
@@ -30,6 +31,7 @@ const { values } = parseArgs({
     tarball: { type: "boolean" },
     compression: { type: "string", default: "xz" },
     revision: { type: "string", default: "1" },
+    release: { type: "boolean" },
     help: { type: "boolean" },
   },
 });
@@ -94,11 +96,22 @@ function putPrograms() {
     });
 }
 
-function putNode({ binary, licence }) {
+function putNode({ binary, licence, atomic }) {
   // SELinux takes a file below /usr/lib for a library, and would deny V8 its executable memory.
   put("usr/libexec/kvd/node", fs.readFileSync(binary), 0o755);
-  fs.symlinkSync("../../libexec/kvd/node", join(STAGE, "usr/lib/kvd/node"));
-  put("usr/lib/kvd/node.LICENSE", fs.readFileSync(licence));
+  put("usr/lib/kvd/node", source("scripts/deb/node"), 0o755);
+  if (licence) put("usr/lib/kvd/node.LICENSE", fs.readFileSync(licence));
+  if (atomic === undefined) return;
+  put(`usr/libexec/kvd/${ATOMIC}`, fs.readFileSync(atomic.path));
+  if (atomic.licence) put("usr/lib/kvd/libatomic.LICENSE", fs.readFileSync(atomic.licence));
+}
+
+function checkLicence(name, part) {
+  if (part === undefined || part.licence !== undefined) return;
+  const missing = `the license file of ${name} is not installed`;
+  if (values.release)
+    throw new Error(`${missing}: build the release on Debian, with Node's official archive`);
+  console.error(`package: ${missing}, so use this package only on your own machines`);
 }
 
 /** Copies the run-time modules, and returns them with their licences. */
@@ -159,12 +172,14 @@ function putCopyright(modules) {
     "/usr/lib/kvd contains these third-party packages, each with the text of its licence:",
     rows.join("\n"),
     "/usr/lib/kvd/build/programs/LICENSES.txt has the licences of the packages inside the programs.",
-    ...(NODE
-      ? [`/usr/lib/kvd/node is Node.js ${NODE.version}; node.LICENSE beside it has its licences.`]
-      : []),
+    NODE && `/usr/libexec/kvd/node is Node.js ${NODE.version}, under the MIT License and those of its parts.`,
+    NODE?.atomic &&
+      `/usr/libexec/kvd/${ATOMIC} is an unmodified part of ${NODE.atomic.source ?? "GCC"}. It is under the\n` +
+        "GNU GPL, version 3 or later (/usr/share/common-licenses/GPL-3), with the GCC Runtime Library Exception.",
+    NODE && "In a release, /usr/lib/kvd/*.LICENSE have their notices.",
     "The text of the Apache License 2.0 is also in /usr/share/common-licenses/Apache-2.0.",
   ];
-  put("usr/share/doc/kvd/copyright", `${notes.join("\n\n")}\n`);
+  put("usr/share/doc/kvd/copyright", `${notes.filter(Boolean).join("\n\n")}\n`);
 }
 
 function entries(at = STAGE) {
@@ -202,14 +217,17 @@ function settle() {
 function putControl() {
   const files = entries().filter((path) => fs.lstatSync(path).isFile());
   const kib = files.reduce((sum, path) => sum + Math.ceil(fs.lstatSync(path).size / 1024), 0);
-  const libraries = libraryPackages(files.filter((path) => /[./]node$/.test(path)));
+  const libraries = libraryPackages(files.filter((path) => /\.node$|\/libexec\//.test(path)));
   const fields = {
     Package: "kvd",
     Version: VERSION,
     Architecture: ARCHITECTURE,
     Maintainer: MAINTAINER,
     "Installed-Size": kib,
-    Depends: [...(NODE ? [] : ["nodejs (>= 26)"]), ...libraries, "systemd (>= 252)"].join(", "),
+    // dpkg checks these before it replaces the files of a working installation, and `Depends` only afterward.
+    "Pre-Depends": [...(NODE ? [] : ["nodejs (>= 26)"]), ...libraries].join(", "),
+    Depends: "systemd (>= 252)",
+    ...(NODE?.atomic?.source && { "Built-Using": NODE.atomic.source }),
     Suggests: "age, rclone",
     Section: "database",
     Priority: "optional",
@@ -262,6 +280,8 @@ function writeTarball() {
 }
 
 if (values.tarball && !NODE) throw new Error("the tarball bundles Node: omit --node system");
+checkLicence("Node", NODE);
+checkLicence("libatomic", NODE?.atomic);
 if (ARCHITECTURE === undefined) throw new Error(`there is no package for ${process.arch}`);
 execFileSync(process.execPath, [join(ROOT, "scripts/engine/build.mjs"), "--required"], { stdio: "inherit" });
 const warning = NODE && endOfLifeWarning(NODE.version, Date.now());

@@ -31,6 +31,24 @@ t.test("the build warns of an end-of-life Node version", async (t) => {
   t.match(endOfLifeWarning("26.1.0", Date.parse("2029-05-02")), /no security fixes.*--node/);
 });
 
+t.test(
+  "a Node without its license file is bundled, except for a release",
+  { skip: process.platform !== "linux" },
+  async (t) => {
+    const node = join(tempDirectory(t), "bin/node");
+    // The Node that runs this test may be one that cannot be bundled.
+    mkdirSync(dirname(node));
+    cpSync("/bin/true", `${node}.real`);
+    writeFileSync(node, `#!/bin/sh\necho '["${node}.real", "26.0.0"]'\n`, { mode: 0o755 });
+    t.match((await script("bundled-node.mjs")).bundledNode(node), { version: "26.0.0", licence: undefined });
+    const words = [join(REPOSITORY, "scripts/deb/make.mjs"), "--node", node, "--release"];
+    t.match(spawnSync(process.execPath, words, { encoding: "utf8" }), {
+      status: 1,
+      stderr: /license file of Node is not installed/,
+    });
+  },
+);
+
 t.test("the installation guide agrees with the build on which Node is bundled", async (t) => {
   const textOf = (path: string) => readFileSync(join(REPOSITORY, path), "utf8");
   t.match(textOf("scripts/deb/make.mjs"), "default: process.env.KVD_NODE || process.execPath");

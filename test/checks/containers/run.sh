@@ -58,11 +58,14 @@ runroot = "/run/containers/storage"
 END
 export CONTAINERS_CONF="$WORK/containers.conf" CONTAINERS_STORAGE_CONF="$WORK/storage.conf"
 
-# Debian's root with this machine's npm, and whom this machine trusts, for `npm ci`.
+# Debian's root with this machine's Node and npm, and whom this machine trusts, for `npm ci`.
 make_node_image() {
   base=$("$REPOSITORY/test/framework/machines/base.sh" trixie)
   root=$(mktemp -d "$base.XXXXXX")
   cp -al "$base/." "$root"
+  # As in the official image.
+  dpkg-deb --fsys-tarfile "$root/srv/libatomic1.deb" | tar -x -C "$root" --wildcards '*/libatomic.so.*'
+  cp "${KVD_NODE:-$(node --print process.execPath)}" "$root/usr/bin/node"
   mkdir -p "$root/usr/lib/node_modules"
   cp -a "$(npm root --global)/npm" "$root/usr/lib/node_modules/npm"
   ln -sf ../lib/node_modules/npm/bin/npm-cli.js "$root/usr/bin/npm"

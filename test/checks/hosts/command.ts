@@ -1,10 +1,9 @@
-import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { CannotRunError, type Faults, runCheck, TEXT } from "../../framework/long-check.ts";
 import { HostNetwork, IS_ROOT, noHostNetworkReason } from "../../framework/machines/host-network.ts";
 import { noBootReason, removeControlGroups } from "../../framework/machines/machine.ts";
-import { builtCheckout } from "../../framework/processes/checkout.ts";
+import { baseOf, oldPackageOf, packagesOf } from "../../framework/machines/on-site.ts";
 import { REPOSITORY } from "../../framework/repository.ts";
 import { NO_CAPTURE } from "./capture.ts";
 import { Story } from "./story.ts";
@@ -22,13 +21,9 @@ async function main({ from }: { readonly from: string | undefined }): Promise<Fa
   const reason = IS_ROOT ? noHostNetworkReason() || NO_CAPTURE || noBootReason() : "this check needs root";
   if (reason !== false) throw new CannotRunError(reason);
   const startedMs = performance.now();
-  const printed = (cwd: string, program: string, ...args: readonly string[]): string =>
-    execFileSync(program, args, { cwd, encoding: "utf8" }).trim();
-  const packageOf = (checkout: string): string =>
-    join(checkout, printed(checkout, "node", "scripts/deb/make.mjs", "--compression", "none"));
-  const base = printed(REPOSITORY, "test/framework/machines/base.sh", "trixie");
-  const deb = packageOf(REPOSITORY);
-  const oldDeb = from === undefined ? undefined : packageOf(await builtCheckout(from));
+  const base = baseOf("trixie");
+  const deb = packagesOf(REPOSITORY).join("");
+  const oldDeb = from === undefined ? undefined : (await oldPackageOf(from)).deb;
   const directory = mkdtempSync(join(dirname(base), "hosts."));
   const network = await HostNetwork.open();
   const interrupted = new Promise<Faults>((resolve) => {

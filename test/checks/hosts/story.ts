@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { present } from "../../../src/core/base/assert.ts";
 import type { HostNetwork } from "../../framework/machines/host-network.ts";
 import { Machine } from "../../framework/machines/machine.ts";
+import { INSTALL_LIBATOMIC } from "../../framework/machines/on-site.ts";
 import { statementsOf } from "../../framework/machines/statements.ts";
 import { until } from "../../framework/until.ts";
 import { Capture } from "./capture.ts";
@@ -227,6 +228,7 @@ export class Story {
     mkdirSync(shelf);
     for (const deb of [this.#deb, this.#options.deb]) copyFileSync(deb, join(shelf, basename(deb)));
     await machine.boot();
+    if (this.#options.oldDeb !== undefined) await machine.run("sh", "-c", INSTALL_LIBATOMIC);
     await machine.run("dpkg", "-i", join("/mnt", basename(this.#deb)));
   }
 

@@ -1,6 +1,7 @@
 import { strict as assert } from "node:assert";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
+import { INSTALL_LIBATOMIC } from "../../framework/machines/on-site.ts";
 import type { Site } from "../../framework/machines/site.ts";
 import { outputOf } from "../../framework/processes/processes.ts";
 import type { Operator, Release } from "./operator.ts";
@@ -147,6 +148,7 @@ export async function upgrade(operator: Operator, old: Release): Promise<void> {
   const { site, current } = operator;
   console.log("== three machines with the last release");
   await mountDisks(site, INITIAL_MEMBERS);
+  await onEach(site, INITIAL_MEMBERS, INSTALL_LIBATOMIC);
   operator.plan(INITIAL_MEMBERS, old);
   await operator.cutOff("the secrets exist", "operator", "test -e prod/admin.key");
   await operator.play();
@@ -154,6 +156,7 @@ export async function upgrade(operator: Operator, old: Release): Promise<void> {
   await onEach(site, INITIAL_MEMBERS, `echo '# edited' | tee -a ${settings}`);
   await operator.whileWriting(old.checkout, async () => {
     assert.deepEqual(await operator.play("--limit n3"), ["n3: Restart the node"], "the old kvadm suffices");
+    await tryMissingLibrary(operator);
     await tryBrokenPackage(operator);
     console.log("== back, and then up");
     operator.plan(INITIAL_MEMBERS, old);
@@ -171,6 +174,7 @@ export async function upgrade(operator: Operator, old: Release): Promise<void> {
     // Without a preview, this run can meet the installation that is still in progress.
     await operator.apply();
     await expectSettled(operator, INITIAL_MEMBERS);
+    await onEach(site, INITIAL_MEMBERS, "dpkg --purge libatomic1");
     await installRebuiltPackage(operator);
     await operator.run("kvadm upgrade finish --yes");
   });
@@ -225,6 +229,18 @@ async function variant(
   await operator.run(`dpkg-deb -R ${current.deb} ${name}; cd ${name}; ${script}
 sed -i 's/^Version: .*/&${suffix}/' DEBIAN/control; dpkg-deb -Znone -b . ../${name}.deb`);
   return { ...current, deb: join(directory, `${name}.deb`) };
+}
+
+async function tryMissingLibrary(operator: Operator): Promise<void> {
+  console.log("== a package that needs a library which no mirror provides");
+  operator.plan(
+    INITIAL_MEMBERS,
+    await variant(operator, "needy", "sed -i 's/^Depends: /&libabsent1, /' DEBIAN/control"),
+  );
+  const state = () => operator.site.run("n1", `${PROCESS}; dpkg --status kvd`);
+  const before = await state();
+  await assert.rejects(operator.apply(), /Depends: libabsent1/);
+  assert.equal(await state(), before);
 }
 
 async function tryBrokenPackage(operator: Operator): Promise<void> {

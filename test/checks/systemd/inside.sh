@@ -336,8 +336,12 @@ runs_on() { equal "$(readlink "/proc/$(property kvd MainPID)/exe")" "$1"; }
 check "the package installs" dpkg -i ./kvd.deb
 check "it starts" systemctl start kvd
 check "on its own Node" runs_on /usr/libexec/kvd/node
+check "the package for the system's Node is refused without one" not dpkg -i ./kvd-system-node.deb
+check "and the installed one still restarts" systemctl restart kvd
+check "on its own Node" runs_on /usr/libexec/kvd/node
 # Debian's Node is too old, so a copy stands in for a newer package.
 cp /opt/kvd/node /usr/bin/node
+find /opt/kvd -name libatomic.so.1 -exec cp {} /usr/lib ';'
 check "the package for the system's Node replaces it" dpkg -i --force-depends ./kvd-system-node.deb
 check "and runs on that" runs_on /usr/bin/node
 echo KVD_NODE=/opt/kvd/node >> /etc/default/kvd

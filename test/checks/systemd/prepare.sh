@@ -12,6 +12,7 @@ make_clone() {
   mkdir -p "$(dirname "$2")"
   mv "$2.tree/usr/lib/kvd" "$2"
   mv "$2.tree/usr/libexec/kvd/node" "$2/node"
+  find "$2.tree" -name libatomic.so.1 -exec mv {} "$2" ';'
   rm -rf "$2.tree"
   cp -a "$REPOSITORY/systemd" "$REPOSITORY/conf" "$REPOSITORY/docs" "$2"
   cp -a "$REPOSITORY/build/man" "$2/build/man"

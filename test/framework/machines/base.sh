@@ -4,8 +4,7 @@
 #   base.sh bookworm           Debian 12, without Node
 #   base.sh bookworm-rclone    Debian 12, with what an off-site backup needs
 #   base.sh bookworm-ssh       Debian 12, with what Ansible needs to manage it
-#   base.sh trixie        Debian 13, without Node
-#   base.sh trixie             Debian 13, with Debian's own Node
+#   base.sh trixie             Debian 13, without Node
 #   base.sh trixie-containerd  Debian 13, with what a node of Kubernetes needs
 #
 #   KVD_SYSTEMD_ROOTS  where the roots are kept; by default ~/.cache/kvd-systemd
@@ -34,8 +33,11 @@ if [ ! -d "$BASE" ]; then
   mkdir -p "$ROOTS"
   echo "making $BASE" >&2
   rm -rf "$BASE.part"
-  debootstrap --variant=minbase --include="$packages" "${SUITE%-*}" "$BASE.part" > "$BASE.log" 2>&1 ||
+  debootstrap --variant=minbase --include="$packages,libatomic1" "${SUITE%-*}" "$BASE.part" > "$BASE.log" 2>&1 ||
     complain "debootstrap failed: see $BASE.log"
+  # A minimal system lacks libatomic. Its package stays at hand, because that of kvd 0.13.0 depends on it.
+  dpkg --root="$BASE.part" --purge libatomic1 > /dev/null
+  mv "$BASE.part"/var/cache/apt/archives/libatomic1_*.deb "$BASE.part/srv/libatomic1.deb"
   rm -f "$BASE.log" "$BASE.part"/var/cache/apt/archives/*.deb
   mv "$BASE.part" "$BASE"
 fi

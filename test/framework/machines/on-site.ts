@@ -1,7 +1,9 @@
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { CannotRunError, type Faults } from "../long-check.ts";
+import { builtCheckout } from "../processes/checkout.ts";
+import { scratchDirectory } from "../processes/processes.ts";
 import { REPOSITORY } from "../repository.ts";
 import { HostNetwork, IS_ROOT, noHostNetworkReason } from "./host-network.ts";
 import { noBootReason, removeControlGroups } from "./machine.ts";
@@ -23,6 +25,18 @@ export function packagesOf(checkout: string, ...flags: readonly string[]): reado
   const made = printed(checkout, "node", "scripts/deb/make.mjs", "--compression", "none", ...flags);
   return made.split("\n").map((path) => join(checkout, path));
 }
+
+/** Makes the package of a commit, a built checkout or `previous`. Its machines have to run INSTALL_LIBATOMIC first. */
+export async function oldPackageOf(release: string): Promise<{ checkout: string; deb: string }> {
+  const checkout = await builtCheckout(release);
+  // 0.13.0 bundles only a Node with a license file.
+  const node = join(scratchDirectory(), "bin/node");
+  cpSync(process.env["KVD_NODE"] || process.execPath, node);
+  writeFileSync(join(node, "../../LICENSE"), "");
+  return { checkout, deb: packagesOf(checkout, "--node", node).join("") };
+}
+
+export const INSTALL_LIBATOMIC = "dpkg --install /srv/libatomic1.deb";
 
 /** The path of a base system. The first call builds it. */
 export function baseOf(system: string): string {

@@ -51,8 +51,17 @@
       when: kvd_active.rc == 0 and not kvd_is_hypothetical
 
     # The apt module treats an interrupted or failed installation as complete. The package restarts a running node.
+    # Dependencies come first, so that a missing one changes nothing. apt cannot do that beside an unfinished installation.
     - name: Install the package
-      ansible.builtin.shell: dpkg --unpack /var/cache/kvd.deb && apt-get install --fix-broken --no-remove --yes
+      ansible.builtin.shell: |
+        set -e
+        if [ -z "$(dpkg --audit)" ]; then
+          dpkg --configure --pending
+          needed=$(dpkg-deb --show --showformat '${Depends}, ${Pre-Depends}' /var/cache/kvd.deb)
+          apt-get satisfy --no-remove --yes "${needed%, }"
+        fi
+        dpkg --unpack /var/cache/kvd.deb
+        apt-get install --fix-broken --no-remove --yes
       # --check reports a command as a change only if it has a file condition. This one always holds.
       args: { removes: /usr/bin/dpkg }
       environment: { DEBIAN_FRONTEND: noninteractive, DPKG_FORCE: "security-mac,downgrade,confold", LC_ALL: C }
