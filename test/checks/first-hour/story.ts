@@ -38,6 +38,20 @@ async function typeBlock(site: Site, block: string): Promise<readonly string[]> 
   return missing;
 }
 
+/** The README's first node, from the package and then from the tarball, on a system without Node and its libraries. */
+export async function runOneNode(site: Site): Promise<void> {
+  await site.run("n1", "! command -v node && ! ldconfig -p | grep libatomic");
+  const readme = documented("README.md", "Run one node").join("");
+  const tarball = documented("docs/guides/install.md", "Tarball").join("");
+  for (const block of [readme, readme.replace(`n1# ${INSTALL}\n`, tarball)]) {
+    await site.run("n1", `if command -v kvd; then ${PURGE}; rm -r /var/backups/kvd; fi`);
+    assert.deepEqual(await typeBlock(site, block), []);
+    await site.expectSound(["n1"]);
+    await site.run("n1", "/usr/lib/kvd/node --version");
+  }
+  await site.run("n1", "test -s /usr/lib/kvd/installed-files");
+}
+
 /** Outdated output fails only at the end, so that one run prints everything needed to update the pages. */
 export async function followDocs(site: Site): Promise<void> {
   const missing: string[] = [];

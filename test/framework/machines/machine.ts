@@ -14,6 +14,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { present } from "../../../src/core/base/assert.ts";
 import { onlyChildOf } from "../processes/only-child.ts";
+import { isInstalled } from "../processes/processes.ts";
 import { type Ended, endOf } from "../processes/programs.ts";
 import { until } from "../until.ts";
 import type { HostNetwork } from "./host-network.ts";
@@ -179,6 +180,6 @@ function removeGroups(directory: string): void {
 }
 
 export function noBootReason(): string | false {
-  const isMissing = spawnSync("systemd-nspawn", ["--version"]).error !== undefined;
-  return isMissing && "systemd-nspawn is missing: apt-get install systemd-container";
+  const missing = ["systemd-nspawn", "debootstrap"].find((program) => !isInstalled(program));
+  return missing !== undefined && `${missing} is missing: apt-get install systemd-container debootstrap`;
 }
