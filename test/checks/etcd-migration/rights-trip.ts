@@ -31,7 +31,7 @@ interface Difference {
 export async function rightsTrip(dir: string, seed: number, version: string): Promise<Faults> {
   const random = new SeededRandom(seed);
   const site = await drawSite(dir, seed, random, version);
-  const trip = new Trip(await MigratingStore.up(dir, site.security), site, random);
+  const trip = new Trip(await MigratingStore.up(dir, site.security), site, random, version);
   const stop = (): void => void trip.store.down().then(() => process.exit(1));
   process.on("SIGINT", stop).on("SIGTERM", stop);
   try {
@@ -79,6 +79,7 @@ function listedReason(
   // With this flag etcd's gateway cannot connect to etcd itself, so all JSON fails there, whoever asks.
   if (call.startsWith("JSON") && site.security.etcdFlags.some((flag) => flag.includes("allowed-hostname")))
     return "JSON beside allowed hosts";
+  if (call === "Auth.AuthStatus" && minor < 5) return "a call that this old etcd lacks";
   // For a few releases, etcd kept Status for root. 3.5.32 and 3.7.0 give it to every user.
   if (isYes) return call === "Maintenance.Status" && isUser ? "Status for every user" : undefined;
   if (password === "") return "the empty password";
@@ -95,8 +96,10 @@ class Trip {
   readonly #site: Site;
   readonly #random: SeededRandom;
   readonly #leases: Leases;
+  readonly #hasAuthStatus: boolean;
 
-  constructor(store: MigratingStore, site: Site, random: SeededRandom) {
+  constructor(store: MigratingStore, site: Site, random: SeededRandom, version: string) {
+    this.#hasAuthStatus = !version.startsWith("3.4.");
     this.store = store;
     this.#site = site;
     this.#random = random;
@@ -144,7 +147,7 @@ class Trip {
     const after = await this.#watches();
     const mark = after.at(-1)?.slice(1) ?? [];
     if (after.length <= seen) this.faults.push(`the revision fell below ${seen} ${where}`);
-    if (authRevision && (await this.#status()).authRevision !== authRevision)
+    if (this.#hasAuthStatus && authRevision && (await this.#status()).authRevision !== authRevision)
       this.faults.push(`AuthRevision differs ${where}`);
     for (const [index, found] of after.entries()) {
       const old = before[index] ?? before.at(-1)?.slice(0, 1) ?? [];
