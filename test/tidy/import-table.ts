@@ -331,6 +331,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     layers: ["objects", "past", "files"],
     // The console's page runs `objects/` in a browser.
     parts: [],
+    files: ["src/core/base/text/exact-json.ts"],
     outside: ["cborg", "protobufjs/minimal.js", "yaml"],
     exceptions: {
       "src/tools/kube/files/": {

@@ -1,5 +1,6 @@
 import { unreachable } from "../../core/base/assert.ts";
 import { isBase64 } from "../../core/base/text/base64.ts";
+import { parseExactJson } from "../../core/base/text/exact-json.ts";
 import {
   choiceOf,
   DEPTH_MAX,
@@ -25,20 +26,12 @@ const NEEDED = {
   bigint: "a 64-bit integer",
 };
 
-/** Marks a list that represents a number that `JSON.parse` might round. The number's text follows. */
-const AS_WRITTEN = "\ud800";
-const DOUBTFUL_NUMBER = /:\s*-?(?:\d{16}|\d+[.eE])/;
-const STRING_OR_DOUBTFUL = /"[^"\\]*(?:\\.[^"\\]*)*"|-?(?:\d{16}|\d{1,15}[.eE])[\d.eE+-]*/g;
 const DECIMAL = /^(-?\d{1,40})(?:\.(\d{1,40}))?(?:[eE]([+-]?\d{1,2}))?$/;
 
-/** Parses JSON for `fromJson` without losing numeric precision. Throws an `EtcdError`. */
+/** Parses JSON for `fromJson`. A long number keeps its digits in a symbol, which no other value can be mistaken for. Throws an `EtcdError`. */
 export function parseExactly(text: string): unknown {
   try {
-    // This must also run first because the search below is fast only on valid JSON.
-    const json = JSON.parse(text);
-    if (!DOUBTFUL_NUMBER.test(text)) return json;
-    const kept = (token: string): string => (token[0] === '"' ? token : JSON.stringify([AS_WRITTEN, token]));
-    return JSON.parse(text.replace(STRING_OR_DOUBTFUL, kept));
+    return parseExactJson(text, (token) => Symbol(token));
   } catch (error) {
     throw invalid("the request is not valid JSON", { cause: error });
   }
@@ -119,7 +112,7 @@ export function fromJson(name: MessageName, json: unknown, partsMax: number): Fi
 function scalarOf(field: Exclude<MessageField, { kind: "message" }>, given: unknown): unknown {
   switch (field.kind) {
     case "enum":
-      return choiceOf(field, Array.isArray(given) ? Number(integerOf(given, true)) : given);
+      return choiceOf(field, given);
     case "bool":
       if (typeof given === "boolean") return given;
       break;
@@ -149,8 +142,8 @@ function isBytes(text: string): boolean {
 
 /** Accepts a number or a string. As in etcd, a fraction or exponent is allowed if the value is an integer. */
 function integerOf(given: unknown, isSigned: boolean): bigint | undefined {
-  const written = Array.isArray(given) && given[0] === AS_WRITTEN ? given[1] : given;
-  if (typeof written !== "string" && !Number.isSafeInteger(written)) return undefined;
+  const written = typeof given === "symbol" ? given.description : given;
+  if (typeof written !== "string" && typeof written !== "number") return undefined;
   const [, whole, fraction = "", exponent = "0"] = DECIMAL.exec(`${written}`) ?? [];
   if (whole === undefined) return undefined;
   const digits = BigInt(whole + fraction);

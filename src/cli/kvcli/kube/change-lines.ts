@@ -1,4 +1,3 @@
-import { exactInteger } from "../../../tools/kube/objects/json-text.ts";
 import { fullLabelOf } from "../../../tools/kube/objects/names.ts";
 import { fieldLine, pathText, visible } from "../../../tools/kube/objects/object-text.ts";
 import type { ObjectChange, Telling } from "../../../tools/kube/past/changes.ts";
@@ -39,7 +38,7 @@ export function changeJson({ name, what, manager, fields, flaw }: ObjectChange):
 
 /** An integer that a number would round becomes a string of its digits, as in an object decoded from protobuf. */
 function withDigits(field: Json): unknown {
-  return JSON.parse(JSON.stringify(field), (_, value: unknown) =>
-    typeof value === "string" ? `${exactInteger(value) ?? value}` : value,
+  return JSON.parse(
+    JSON.stringify(field, (_, value: unknown) => (typeof value === "bigint" ? `${value}` : value)),
   );
 }

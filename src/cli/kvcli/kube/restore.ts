@@ -1,7 +1,6 @@
 import { misuse } from "../../../client/arguments/misuse.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { manifestsIn } from "../../../tools/kube/files/file-objects.ts";
-import { parseExactly } from "../../../tools/kube/objects/json-text.ts";
 import { isPlainDefaultAccount, manifestOf } from "../../../tools/kube/objects/manifest.ts";
 import { fullLabelOf, type ObjectName, pathOf } from "../../../tools/kube/objects/names.ts";
 import { storedText, visible } from "../../../tools/kube/objects/object-text.ts";
@@ -276,7 +275,7 @@ async function* documentsOf(
     if (reason && reason !== "remade") leave(name, reasonText(reason, REMEDY_WORDS));
   if (puts.length === 0) registry.onNote("there is nothing to restore, so no manifest was generated");
   for await (const [{ name }, value] of values) {
-    const { object, flaw = "in an unknown encoding" } = readStored(value, parseExactly) ?? {};
+    const { object, flaw = "in an unknown encoding" } = readStored(value) ?? {};
     if (object === undefined) leave(name, `it is ${flaw}, so it can only be restored as raw bytes`);
     else if (hasController(object) && !targets.has(pathOf(name))) leave(name, "a controller owns it");
     else if (isSecret(object) && !showsSecrets) leave(name, "a Secret needs --show-secrets");

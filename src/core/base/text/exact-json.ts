@@ -3,19 +3,22 @@ const MAY_BE_ROUNDED = /[\d.]{16}|\de[+-]?\d{3}/i;
 /** The most that `toExponential` prints. */
 const DIGITS_MAX = 101;
 
-/**
- * Like `JSON.parse`, but no number is rounded. An integer that a number cannot hold becomes a bigint, and any other such
- * number throws a RangeError.
- */
-export function parseExactJson(text: string): unknown {
+/** Like `JSON.parse`, but no number is rounded: `convert` gets the text of each that might be. */
+export function parseExactJson(text: string, convert: (token: string) => unknown = exactNumber): unknown {
   // A reviver makes parsing several times slower.
   if (!MAY_BE_ROUNDED.test(text)) return JSON.parse(text);
-  return JSON.parse(text, (_, part: unknown, { source = "" }) => {
-    if (typeof part !== "number" || !MAY_BE_ROUNDED.test(source) || `${part}` === source) return part;
-    if (/^-?\d+$/.test(source)) return BigInt(source);
-    if (fitsDouble(source)) return part;
-    throw new RangeError("a number has more digits than JavaScript can hold");
-  });
+  return JSON.parse(text, (_, part: unknown, { source = "" }) =>
+    typeof part === "number" && MAY_BE_ROUNDED.test(source) ? convert(source) : part,
+  );
+}
+
+/** An integer that a number cannot hold becomes a bigint, and any other such number throws a RangeError. */
+function exactNumber(token: string): number | bigint {
+  const number = Number(token);
+  if (`${number}` === token) return number;
+  if (/^-?\d+$/.test(token)) return BigInt(token);
+  if (fitsDouble(token)) return number;
+  throw new RangeError("a number has more digits than JavaScript can hold");
 }
 
 /** Whether the nearest double has the same digits, as it has for every double that another program has printed. */

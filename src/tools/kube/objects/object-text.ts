@@ -1,7 +1,6 @@
 import { type FieldChange, fieldChanges, managerOf } from "./field-changes.ts";
-import { exactJson, parseExactly } from "./json-text.ts";
 import { isSecret, masked, readStored, type Stored } from "./stored-object.ts";
-import { type Fields, type Tree, textAt, without } from "./tree.ts";
+import { type Fields, type Tree, textAt, treeText, without } from "./tree.ts";
 import { escapeOf, yamlText } from "./yaml-text.ts";
 
 const FIRST_FIELDS = 10;
@@ -36,8 +35,7 @@ export function changeLines(
   after: Uint8Array | undefined,
   showing: Showing,
 ): readonly string[] | undefined {
-  const [old, next] =
-    before && after ? [before, after].map((value) => readStored(value, parseExactly)?.object) : [];
+  const [old, next] = before && after ? [before, after].map((value) => readStored(value)?.object) : [];
   if (old === undefined || next === undefined) return undefined;
   const changes = fieldChanges(old, next, showing.showsSecrets);
   if (changes.length === 0) return ["(only Kubernetes' bookkeeping differs)"];
@@ -73,7 +71,7 @@ function valueText(value: Tree | undefined): string {
   if (value === undefined) return "(none)";
   const isPlain =
     typeof value === "string" && /^(?!(true|false|null|[-\d.]+|\(none\))$)[\w./:@()-]+$/.test(value);
-  return isPlain ? value : exactJson(value);
+  return isPlain ? value : treeText(value);
 }
 
 /** Escapes the characters that could end a line, control a terminal or reorder the text. */

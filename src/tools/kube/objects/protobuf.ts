@@ -1,6 +1,6 @@
 import protobuf from "protobufjs/minimal.js";
 import { MESSAGES } from "./schema.generated.ts";
-import { at, type Fields, type Tree, textAt } from "./tree.ts";
+import { at, type Fields, parseTree, type Tree, textAt } from "./tree.ts";
 
 const MAGIC = Uint8Array.of(0x6b, 0x38, 0x73, 0);
 const ENVELOPE = { type: 1, content: 2 } as const;
@@ -224,7 +224,7 @@ function timeOf(seconds: Encoded | undefined, fraction: string): string | undefi
 }
 
 function embeddedJson(encoded: Encoded | undefined): Tree | undefined {
-  return encoded === undefined ? undefined : JSON.parse(decoder.decode(bytesOf(encoded)) || "null");
+  return encoded === undefined ? undefined : parseTree(decoder.decode(bytesOf(encoded)) || "null");
 }
 
 function layoutOf(row: string): ReadonlyMap<number, Field> {

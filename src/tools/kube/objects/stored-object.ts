@@ -1,7 +1,18 @@
 import { inServedVersion } from "./definition.ts";
-import { isCbor, jsonTextOf, type parseExactly } from "./json-text.ts";
+import { isCbor, jsonTextOf } from "./json-text.ts";
 import { decodeEnvelope, isEnvelope, textField } from "./protobuf.ts";
-import { at, DEPTH_MAX, type Fields, isFields, isTooDeep, listAt, type Tree, textAt } from "./tree.ts";
+import {
+  at,
+  DEPTH_MAX,
+  type Fields,
+  fieldsAt,
+  isFields,
+  isTooDeep,
+  listAt,
+  parseTree,
+  type Tree,
+  textAt,
+} from "./tree.ts";
 
 const ENCRYPTED = /^k8s:enc:(\w+):(?:(v\d+):(?:([^:]*):)?)?/;
 /** An additional key name segment. The name has no terminator, but ciphertext rarely matches this. */
@@ -27,10 +38,7 @@ export type Stored =
   | { readonly object?: undefined; readonly flaw: string };
 
 /** Undefined if the value was not written by Kubernetes. Never throws. */
-export function readStored(
-  value: Uint8Array | undefined,
-  parse: typeof parseExactly = JSON.parse,
-): Stored | undefined {
+export function readStored(value: Uint8Array | undefined): Stored | undefined {
   if (value === undefined) return undefined;
   const start = decoder.decode(value.subarray(0, START_BYTES));
   const flawed = (why: string): Stored => ({ flaw: `a Kubernetes object of ${value.length} bytes, ${why}` });
@@ -39,7 +47,7 @@ export function readStored(
   const isBinary = isEnvelope(value) || isCbor(value);
   if (!isBinary && !start.startsWith('{"')) return undefined;
   try {
-    const object = isEnvelope(value) ? decodeEnvelope(value) : parse(jsonTextOf(value));
+    const object = isEnvelope(value) ? decodeEnvelope(value) : fieldsAt(parseTree(jsonTextOf(value)));
     if (!isEnvelope(value) && !(textAt(object, "apiVersion") && uidOf(object))) return undefined;
     return isTooDeep(object)
       ? flawed(`nested more than ${DEPTH_MAX} levels deep`)

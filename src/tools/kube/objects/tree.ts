@@ -1,5 +1,7 @@
+import { parseExactJson, stringifyExactJson } from "../../../core/base/text/exact-json.ts";
+
 /** An untrusted JSON value. No code may rely on its shape. */
-export type Tree = null | boolean | number | string | readonly Tree[] | Fields;
+export type Tree = null | boolean | number | bigint | string | readonly Tree[] | Fields;
 
 export interface Fields {
   readonly [name: string]: Tree;
@@ -7,6 +9,15 @@ export interface Fields {
 
 /** Maximum nesting depth, to prevent stack overflows during traversal. */
 export const DEPTH_MAX = 100;
+
+/** Throws if the text is not JSON. */
+export function parseTree(text: string): Tree {
+  return parseExactJson(text) as Tree;
+}
+
+export function treeText(tree: Tree): string {
+  return stringifyExactJson(tree) ?? "null";
+}
 
 export function isFields(tree: Tree | undefined): tree is Fields {
   return typeof tree === "object" && tree !== null && !Array.isArray(tree);

@@ -2,10 +2,10 @@
 // controllers notice the change. A restore bypasses the API server, so this file does the same to the old value.
 import { DEFINITION_KIND, storageVersionOf } from "./definition.ts";
 import { fieldChanges } from "./field-changes.ts";
-import { exactJson, jsonTextOf, parseExactly } from "./json-text.ts";
+import { jsonTextOf } from "./json-text.ts";
 import { type Edit, editedEnvelope, isEnvelope } from "./protobuf.ts";
 import { generationOf, hasEnded, isTerminating, readStored, uidOf } from "./stored-object.ts";
-import { at, type Fields, fieldsAt, listAt, textAt, textsAt, without } from "./tree.ts";
+import { at, type Fields, fieldsAt, listAt, parseTree, textAt, textsAt, treeText, without } from "./tree.ts";
 
 /** A DaemonSet considers Pods with this number up to date. */
 const TEMPLATE_GENERATION = "deprecated.daemonset.template.generation";
@@ -34,7 +34,7 @@ function creation(was: Fields): Edit | undefined {
     return { status: { ...PENDING, ...(qosClass && { qosClass }) } };
   }
   if (isKind(was, "PersistentVolume")) return { status: PENDING };
-  const isObserved = JSON.stringify(at(was, "status") ?? "").includes('"observedGeneration"');
+  const isObserved = treeText(at(was, "status") ?? "").includes('"observedGeneration"');
   return isObserved && generationOf(was) > 0 ? { generation: generationOf(was) + 1 } : undefined;
 }
 
@@ -69,10 +69,10 @@ function update(was: Fields, is: Fields, current: Uint8Array): Edit {
 /** CBOR becomes JSON too, which every API server reads. */
 function editedJson(old: Uint8Array, edit: Edit, apiVersion: string | undefined): Uint8Array {
   const { generation, statusFrom, finalizers = [], annotation } = edit;
-  const object = parseExactly(jsonTextOf(old));
+  const object = fieldsAt(parseTree(jsonTextOf(old)));
   const source =
     statusFrom &&
-    (isEnvelope(statusFrom) ? readStored(statusFrom)?.object : parseExactly(jsonTextOf(statusFrom)));
+    (isEnvelope(statusFrom) ? readStored(statusFrom)?.object : parseTree(jsonTextOf(statusFrom)));
   const status = edit.status ?? at(source ?? object, "status");
   const metadata = fieldsAt(object, "metadata");
   const edited = {
@@ -88,7 +88,7 @@ function editedJson(old: Uint8Array, edit: Edit, apiVersion: string | undefined)
     },
     ...(status !== undefined && { status }),
   };
-  return new TextEncoder().encode(exactJson(withStoredVersion(edited)));
+  return new TextEncoder().encode(treeText(withStoredVersion(edited)));
 }
 
 /** A CRD must list all of its stored versions. */

@@ -1,5 +1,4 @@
 import { Document, Scalar, visit } from "yaml";
-import { exactInteger } from "./json-text.ts";
 import type { Tree } from "./tree.ts";
 
 /** Words, paths and quantities. YAML parsers disagree on numbers, dates and whitespace, so the rest is quoted. */
@@ -15,10 +14,7 @@ export function yamlText(tree: Tree): string {
   const document = new Document(tree, { aliasDuplicateObjects: false });
   visit(document, {
     Scalar(role, node) {
-      if (typeof node.value !== "string") return;
-      const integer = exactInteger(node.value);
-      if (integer === undefined) node.type = styleOf(node.value, role === "key");
-      else node.value = integer;
+      if (typeof node.value === "string") node.type = styleOf(node.value, role === "key");
     },
   });
   return document

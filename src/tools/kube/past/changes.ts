@@ -6,7 +6,6 @@ import {
   isSystemManager,
   managerOf,
 } from "../objects/field-changes.ts";
-import { parseExactly } from "../objects/json-text.ts";
 import { type ObjectName, PODS } from "../objects/names.ts";
 import { isTerminating, readStored } from "../objects/stored-object.ts";
 import { type Fields, textAt } from "../objects/tree.ts";
@@ -45,7 +44,7 @@ export function changeOf(
   { previous, value }: Pick<Write, "previous" | "value">,
   how: Telling,
 ): ObjectChange | undefined {
-  const [old, next] = [readStored(previous, parseExactly), readStored(value, parseExactly)];
+  const [old, next] = [readStored(previous), readStored(value)];
   const [before, after] = [old?.object, next?.object];
   const object = after ?? before;
   const isDerived = isRemade(name, object) || (hasController(object) && SHORT_LIVED.includes(name.resource));

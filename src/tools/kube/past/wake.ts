@@ -4,7 +4,9 @@
 //
 // kvd therefore creates and immediately deletes a placeholder for each missing Pod. Placeholders are already terminated
 // and have no node or labels, so they never run or receive traffic. The controller then creates the real Pods.
+
 import { TXN_OPERATIONS_MAX } from "../../../core/base/limits.ts";
+import { stringifyExactJson } from "../../../core/base/text/exact-json.ts";
 import { NAMESPACES, PODS } from "../objects/names.ts";
 import { hasEnded, isTerminating, objectIn, uidOf } from "../objects/stored-object.ts";
 import { at, type Fields, textAt } from "../objects/tree.ts";
@@ -88,7 +90,7 @@ export async function wakeControllers(cluster: Cluster, namespaces: readonly str
   for await (const { controller, missing } of shortagesIn(cluster, plain)) {
     const puts = Array.from({ length: missing }, () => placeholderFor(controller)).map((pod) => ({
       put: keyOf(cluster, { resource: PODS, ...pod.metadata }),
-      value: JSON.stringify(pod),
+      value: stringifyExactJson(pod) ?? "",
       ttlMs: PLACEHOLDER_TTL_MS,
     }));
     for (const some of packed(puts, () => 1, TXN_OPERATIONS_MAX)) {

@@ -390,3 +390,13 @@ test("an object stays out if its encrypted definition has changed", async (t, cl
   });
   t.notOk(await recordOf(client, POOL));
 });
+
+test("a change between two integers that round to one double is restored", async (t, client, kvcli) => {
+  const path = `${root}configmaps/default/big`;
+  const withId = (id: string) => object("big", [], { id: 0 }).replace('"id":0', `"id":${id}`);
+  await client.put(path, withId("1234567890123456789"));
+  const at = await pointInTime();
+  await client.put(path, withId("1234567890123456790"));
+  t.match(await kvcli(`kube restore configmap/big -n default --at ${at} --yes`), { status: 0 });
+  t.match(Buffer.from((await client.get(path)).record?.value ?? "").toString(), '"id":1234567890123456789}');
+});

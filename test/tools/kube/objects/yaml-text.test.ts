@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import t from "tap";
 import { parse } from "yaml";
-import { parseExactly } from "../../../../src/tools/kube/objects/json-text.ts";
+import { parseTree } from "../../../../src/tools/kube/objects/tree.ts";
 import { yamlText } from "../../../../src/tools/kube/objects/yaml-text.ts";
 import { AWKWARD_TEXT } from "../../../framework/etcd/awkward-text.ts";
 import { fc } from "../../../framework/fast-check.ts";
@@ -21,5 +21,5 @@ t.test("what only Go's reader misreads gets quotes, and integers stay exact", as
   for (const text of ["0X1F", "0o644", "\tname\nrow", " \n", "<<"])
     t.equal(yamlText(text), JSON.stringify(text));
   t.equal(yamlText("a\u2028b"), '"a\\u2028b"');
-  t.equal(yamlText(parseExactly('{"size":9007199254740993}')), "size: 9007199254740993");
+  t.equal(yamlText(parseTree('{"size":9007199254740993}')), "size: 9007199254740993");
 });

@@ -1,6 +1,5 @@
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import { parseExactly } from "../../../../tools/kube/objects/json-text.ts";
 import { changeLines, storedText } from "../../../../tools/kube/objects/object-text.ts";
 import { isSecret, readStored, type Stored } from "../../../../tools/kube/objects/stored-object.ts";
 import { valueText } from "../../bytes-text.ts";
@@ -14,7 +13,7 @@ const TAGS = { added: "ins", removed: "del", same: "span", skipped: "em" } as co
 
 /** Renders a value as text, with a note if it differs from the stored bytes. */
 export function Value({ bytes }: { readonly bytes: Uint8Array }): VNode {
-  const stored = useMemo(() => readStored(bytes, parseExactly), [bytes]);
+  const stored = useMemo(() => readStored(bytes), [bytes]);
   return stored === undefined ? <Bytes bytes={bytes} /> : <KubeObject stored={stored} bytes={bytes} />;
 }
 
@@ -89,7 +88,7 @@ function stretchesOf(before: Uint8Array | undefined, after: Uint8Array | undefin
   const fields = changeLines(before, after, { isFull: true });
   if (fields !== undefined) return [{ kind: "same", text: fields.join("\n") }];
   const [old, next] = [before, after].map((value) => {
-    const stored = readStored(value, parseExactly);
+    const stored = readStored(value);
     return stored === undefined ? value : new TextEncoder().encode(storedText(stored, {}));
   });
   return difference(old, next);
