@@ -1,8 +1,9 @@
 import { is, when } from "../../../core/calls/lock-queue.ts";
 import type { TxnStep } from "../../../core/kv/arguments/operation-parts.ts";
+import { leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import { EtcdError, etcdError } from "../../../system/etcd-protocol/errors.ts";
 import type { LeaderKey } from "../../../system/etcd-protocol/messages.generated.ts";
-import { keyValueOf, type QueueApi, queueOf, win } from "./queue.ts";
+import { keyValueOf, leaseOrNew, type QueueApi, queueOf, win } from "./queue.ts";
 import type { EtcdCall, Service } from "./service.ts";
 
 /** etcd's Election service. Candidates queue under the election name, and the first is the leader. */
@@ -14,7 +15,9 @@ export function electionService(api: QueueApi): Service<"Election"> {
     },
 
     async Proclaim({ leader, value }, call) {
-      const lifetime = { kind: "kept", newTtlMs: 0 } as const;
+      // As in etcd, the key moves to the named lease, so that a leader can resume after a restart.
+      const lease = leader && (await leaseOrNew(leader.lease, call));
+      const lifetime = { kind: "lease", leaseId: leaseIdsOf(lease ?? 0n).leaseId } as const;
       const put = (key: Uint8Array): TxnStep => ({ kind: "put", key, value, previous: false, lifetime });
       const { succeeded, revision } = await asLeader(leader, call, put);
       if (!succeeded) throw new EtcdError("Unknown", "election: not leader");

@@ -37,9 +37,8 @@ export async function win(
   api: QueueApi,
   call: EtcdCall,
 ) {
-  const lease = named || BigInt(randomLeaseId());
+  const lease = await leaseOrNew(named, call);
   const { leaseId } = leaseIdsOf(lease);
-  if (named === 0n) await call.port.execute({ kind: "lease-grant", ttlMs: DEFAULT_TTL_MS, leaseId });
   const keys = named === 0n ? { key: etcdLockKey(name, lease) } : await unusedKey(name, lease, call);
   const lastWriterReports = hasRule(api.clusterVersion(), "confirmed-etcd-locks");
   try {
@@ -51,6 +50,14 @@ export async function win(
     const failed = isLost ? new EtcdError("Unknown", "mutex: session is expired") : error;
     throw call.signal.aborted ? new EtcdError("Canceled", "context canceled") : failed;
   }
+}
+
+/** Grants a lease if the request names none. */
+export async function leaseOrNew(named: bigint, { port }: EtcdCall): Promise<bigint> {
+  if (named !== 0n) return named;
+  const lease = BigInt(randomLeaseId());
+  await port.execute({ kind: "lease-grant", ttlMs: DEFAULT_TTL_MS, leaseId: leaseIdsOf(lease).leaseId });
+  return lease;
 }
 
 /** `Unlock` names only a key, and may arrive late. So a lease that has had etcd's key for this name gets another one. */

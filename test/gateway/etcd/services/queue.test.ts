@@ -187,3 +187,17 @@ for (const [version, title, left] of [
     t.match(await api.wait(ended), /canceled/);
     t.equal((await api.wait(admin.get(keyOf(1n)))).record?.version, left);
   });
+
+t.test("a proclamation moves the leader's key to the lease that it names", async (t) => {
+  const { etcd, client } = await sharedEtcdApi(t);
+  const [old, fresh] = [await grant(client, 0xe1), await grant(client, 0xe2)];
+  const { leader } = await etcd.call("Election.Campaign", { name, lease: old, value: bytesOf("a") });
+  const proclaim = (lease: bigint) => etcd.call("Election.Proclaim", { leader: { ...leader!, lease } });
+  const leaseOfLeader = async () => (await etcd.call("Election.Leader", { name })).kv?.lease;
+  await t.rejects(proclaim(0xe3n), { message: /requested lease not found/ });
+  await proclaim(fresh);
+  await client.revokeLease(0xe1);
+  t.equal(await leaseOfLeader(), fresh);
+  await proclaim(0n);
+  t.notOk([0n, fresh].includes((await leaseOfLeader()) ?? 0n), "without a lease, it gets a new one");
+});
