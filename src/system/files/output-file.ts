@@ -18,11 +18,13 @@ export interface OutputFile {
   readonly path: string;
   /** The regular file that is there. */
   readonly present: Stats | undefined;
+  readonly keepsAll?: boolean;
 }
 
 /** Finds the file that a write to `given` replaces. Throws a ProgramError if it must not be replaced. */
 export function outputFile(given: string): OutputFile {
-  const path = statsOf(given)?.isSymbolicLink() ? targetOf(given) : given;
+  const target = targetOf(given);
+  const path = statsOf(given)?.isSymbolicLink() ? target : given;
   const present = statsOf(path);
   if (present === undefined) return { path, present };
   if (!present.isFile()) throw notRegular(given);
@@ -36,55 +38,73 @@ export function outputFile(given: string): OutputFile {
   return { path, present };
 }
 
-/** Gives a new file the owner and group of the old one, and its mode and ACL unless that was open to all users. */
+/**
+ * Gives a new file the owner and group of the old one, and its mode and ACL unless that was open to all users. With `keepsAll`, it
+ * gets those in any case, and it is an error if the file would lose anything else.
+ */
 export async function keepAccess(
   file: FileHandle,
-  { path, present }: OutputFile,
+  { path, present, keepsAll }: OutputFile,
   mode: number,
 ): Promise<void> {
   if (present === undefined) return;
   const lost = (what: string, cause?: unknown) =>
     localError(
       "file",
-      `cannot keep the ${what} of '${path}': run the command as root, or remove the file`,
+      `cannot replace '${path}', which would lose ${what}: ${cause ? "run the command as root" : "remove that from it"}, or remove the file`,
       cause,
     );
+  if (keepsAll && present.nlink > 1) throw lost("its hard links");
   const made = await file.stat();
   if (made.uid !== present.uid || made.gid !== present.gid)
     await file
       .chown(present.uid, present.gid)
-      .catch((cause) => Promise.reject(lost("owner and group", cause)));
-  const isPrivate = (present.mode & 0o007) === 0;
+      .catch((cause) => Promise.reject(lost("its owner and group", cause)));
+  const isKept = keepsAll || (present.mode & 0o007) === 0;
+  const missing = (isKept && copyAttributes(path, `${DESCRIPTORS}/${file.fd}`)) || [];
   // With an ACL, the group's bits are its mask, which alone would let the group in.
-  if (isPrivate && copyAttributes(path, `${DESCRIPTORS}/${file.fd}`)?.includes("its ACL")) throw lost("ACL");
-  // A file system with one fixed mode, open to all users, may reject chmod.
-  if (isPrivate || made.mode !== present.mode) await file.chmod(isPrivate ? present.mode & 0o770 : mode);
+  if (keepsAll ? missing.length > 0 : missing.includes("its ACL")) throw lost(missing.join(" and "));
+  // The mode comes last, because chown clears some bits. A file system with one fixed mode, open to all users, may reject chmod.
+  if (isKept || made.mode !== present.mode)
+    await file.chmod(isKept ? present.mode & (keepsAll ? 0o7777 : 0o770) : mode);
 }
 
-/** Like `realpath`, but the file may be missing, and no link is followed that another user could have put there. */
-function targetOf(given: string): string {
+/**
+ * Like `realpath`, but the file may be missing, and no link is followed that another user could have put there. Only a link to a
+ * directory is, if its owner can write there anyway. The result ends at a link in /proc, which stands for an open descriptor.
+ */
+export function targetOf(given: string): string {
   const names = (isAbsolute(given) ? given : `${process.cwd()}/${given}`).split("/");
+  const foreign = new Map<string, number>();
   let [at, links, isExposed] = ["/", 0, false];
   for (let name = names.shift(); name !== undefined; name = names.shift()) {
     const entry = join(at, name);
     const stats = statsOf(entry);
-    if (!stats?.isSymbolicLink()) {
+    const isLast = names.length === 0;
+    if (!stats?.isSymbolicLink() || (isLast && entry.startsWith("/proc/"))) {
       isExposed ||= stats !== undefined && isOpenToOthers(stats);
       at = entry;
       continue;
     }
-    // A link in /proc stands for an open descriptor, even if that leads to a regular file.
-    if (++links > LINKS_MAX || entry.startsWith("/proc/")) throw notRegular(given);
-    if (isExposed || isForeign(stats))
-      throw localError(
-        "file",
-        `another user could have created the link '${entry}', so it is not followed: specify the file itself`,
-      );
+    if (++links > LINKS_MAX) throw notRegular(given);
+    if (isLast && (isExposed || isForeign(stats))) throw foreignLink(entry);
+    if (isForeign(stats)) foreign.set(entry, stats.uid);
     const next = readlinkSync(entry);
     if (isAbsolute(next)) at = "/";
     names.unshift(...next.split("/"));
   }
+  const directory = statsOf(dirname(at));
+  for (const [link, uid] of foreign)
+    if (directory !== undefined && directory.uid !== uid && (directory.mode & 0o022) === 0)
+      throw foreignLink(link);
   return at;
+}
+
+function foreignLink(link: string): Error {
+  return localError(
+    "file",
+    `another user could have created the link '${link}', so it is not followed: specify the file itself`,
+  );
 }
 
 /** Whether another user can replace the entries of this directory. A user's primary group is usually private. */

@@ -15,9 +15,9 @@ const MODE = 0o600;
 
 /**
  * Whether an existing file may be replaced, as `outputFile` and `keepAccess` describe. `afresh` is for kvd's own files, which
- * take nothing from what had their name.
+ * take nothing from what had their name. `content` is for another program's file, which keeps all but its content.
  */
-type Replacing = boolean | "afresh";
+type Replacing = boolean | "afresh" | "content";
 
 /**
  * A file that gets its name only once it is complete and on disk. Until then it is `NAME.PID-TAG.part`, which `abandon`
@@ -39,7 +39,8 @@ export class WholeFile {
 
   static async create(given: string, replacing: Replacing, mode = MODE): Promise<WholeFile> {
     if (!replacing) refuseExisting(given);
-    const output = replacing === "afresh" ? undefined : outputFile(given);
+    const output =
+      replacing === "afresh" ? undefined : { ...outputFile(given), keepsAll: replacing === "content" };
     const path = output?.path ?? given;
     await removeAbandoned(path);
     // Without the tag, a run in another container could take this name, and this run would publish its incomplete file.
@@ -90,7 +91,8 @@ export class WholeFile {
 
 /** Creates the file that is to take the place of `replaced`. */
 async function createSuccessor(path: string, mode: number, replaced?: OutputFile): Promise<FileHandle> {
-  const file = await createFile(path, mode);
+  // Nobody may open the file before it has the permissions of the old one.
+  const file = await createFile(path, replaced?.present ? MODE : mode);
   try {
     if (replaced !== undefined) await keepAccess(file, replaced, mode);
     return file;
@@ -168,7 +170,9 @@ export async function local<T>(path: string, act: () => Promise<T>): Promise<T> 
     const advice =
       path === tmpdir()
         ? "temporary files go there; set TMPDIR to a writable directory with enough space"
-        : (diskFaultOf(error)?.text ?? "choose a writable location with enough space");
+        : reason === "EBUSY"
+          ? "it is a mount point, which cannot be replaced atomically; mount its directory instead"
+          : (diskFaultOf(error)?.text ?? "choose a writable location with enough space");
     const message = `cannot write '${path}': ${reason}; ${advice}`;
     throw localError("file", message, error);
   }

@@ -79,3 +79,14 @@ t.test("what another user could have planted is refused", AS_ROOT, async (t) => 
   await save(linkTo(own, "shared/roots-link"));
   t.same([textOf(own), fs.statSync(own).uid], ["new", USER]);
 });
+
+t.test("another user's link to a directory leads only where that user can write", AS_ROOT, async (t) => {
+  for (const name of ["roots", "service", "service/release"]) fs.mkdirSync(join(dir, name), 0o755);
+  const [outward, current] = [linkTo("../roots", "service/conf.d"), linkTo("release", "service/current")];
+  for (const path of [join(dir, "service"), join(dir, "service/release"), outward, current])
+    fs.lchownSync(path, USER, USER);
+  await t.rejects(save(join(outward, "file")), /not followed/);
+  t.same(fs.readdirSync(join(dir, "roots")), []);
+  await save(join(current, "file"));
+  t.equal(textOf(join(current, "file")), "new");
+});

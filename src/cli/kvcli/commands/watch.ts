@@ -21,7 +21,7 @@ import { bursts } from "../data/bursts.ts";
 import { eventResult } from "../data/change-lines.ts";
 import { keyOf } from "../data/data-options.ts";
 import { withPrefixClient } from "../data/prefix-client.ts";
-import { replaceFile } from "../data/replace-file.ts";
+import { writeWatched } from "../data/watched-file.ts";
 import { DECODE_OPTIONS, decoderOf } from "../kube/options.ts";
 import { atOf, tellRevisionAt } from "../past/points.ts";
 import { type Change, type ChangeJob, changeJobOf, endText, inputOf, runForChange } from "./watch-command.ts";
@@ -286,7 +286,7 @@ function merged({ value, from, before }: Report, later: Report): Report {
 async function reportChange(run: Run, report: Report, signal: AbortSignal, job?: ChangeJob): Promise<void> {
   const { event, value, cursor } = report;
   const file = run.args.optionalPath("write");
-  if (file !== undefined && value !== undefined) await replaceFile(file, value);
+  if (file !== undefined && value !== undefined) await writeWatched(file, value);
   const decoder = await decoderOf(run);
   if (decoder && event.kind !== "progress")
     printEvent(run, event, decoder.decodedChange(run, event, event.previous, cursor));

@@ -9,7 +9,7 @@ import { namedTimeoutOf } from "../../shared/session/session.ts";
 import { type ChangeJob, endText, runForChange } from "../commands/watch-command.ts";
 import { closeInTime, type Follower, unchanged } from "../commands/watch-follower.ts";
 import { bursts } from "../data/bursts.ts";
-import { replaceFile } from "../data/replace-file.ts";
+import { writeWatched } from "../data/watched-file.ts";
 
 /** One state of a prefix, as the text of a JSON object. */
 interface Snapshot {
@@ -30,7 +30,7 @@ export async function keepSnapshot(run: Run, prefix: Uint8Array, follower: Follo
       : bursts(snapshots, quietMs, (_, later) => later)) {
       if (signal.aborted) return;
       const { content, keys, revision } = snapshot;
-      await replaceFile(file, content);
+      await writeWatched(file, content);
       const text = `written  keys=${keys}${revision === undefined ? "" : `  rev=${revision}`}\n`;
       if (job === undefined)
         printResult(run, {

@@ -12,7 +12,7 @@ const FS_IOC_SETFLAGS = 0x4008_6602;
 const USER_FLAGS = 0xcf;
 
 /**
- * Gives a new file the ACL, security label, other extended attributes and chattr flags of the file `from`. Returns a
+ * Gives a new file, named by the link to its descriptor, the ACL, security label, other extended attributes and chattr flags of the file `from`. Returns a
  * description of each that could not be copied, or undefined if this system lacks the calls.
  */
 export function copyAttributes(from: string, to: string): readonly string[] | undefined {

@@ -115,8 +115,8 @@ function declare(koffi: typeof Koffi): Libc {
     attributes: ifPresent(() => ({
       list: library.func("long llistxattr(const char *, void *, size_t)"),
       get: library.func("long lgetxattr(const char *, const char *, void *, size_t)"),
-      set: library.func("int lsetxattr(const char *, const char *, void *, size_t, int)"),
-      remove: library.func("int lremovexattr(const char *, const char *)"),
+      set: library.func("int setxattr(const char *, const char *, void *, size_t, int)"),
+      remove: library.func("int removexattr(const char *, const char *)"),
       ioctl: library.func("int ioctl(int, unsigned long, void *)"),
     })),
     errno: () => koffi.errno(),

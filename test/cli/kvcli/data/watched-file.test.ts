@@ -1,10 +1,20 @@
 import { execFileSync } from "node:child_process";
-import { linkSync, readFileSync, readlinkSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  lchownSync,
+  linkSync,
+  readFileSync,
+  readlinkSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import t from "tap";
-import { replaceFile } from "../../../../src/cli/kvcli/data/replace-file.ts";
+import { writeWatched } from "../../../../src/cli/kvcli/data/watched-file.ts";
 import { present } from "../../../../src/core/base/assert.ts";
+import { WholeFile } from "../../../../src/system/files/whole-file.ts";
 import { libc } from "../../../../src/system/io/kernel/libc.ts";
 import { tempDirectory } from "../../../framework/scope.ts";
 
@@ -35,7 +45,7 @@ t.test("a file keeps its ACL and extended attributes", async (t) => {
   t.equal(setAttribute(file, ACL, ONE_READER), 0);
   // Before Linux 6.6, tmpfs has no user attributes.
   const note = setAttribute(file, "user.note", "00ff") === 0 ? "00ff" : undefined;
-  await replaceFile(file, NEW);
+  await writeWatched(file, NEW);
   t.same([readFileSync(file), attribute(file, ACL), attribute(file, "user.note")], [NEW, ONE_READER, note]);
 });
 
@@ -43,21 +53,21 @@ t.test("a file does not gain the default ACL of its directory", async (t) => {
   const directory = tempDirectory(t);
   const file = oldFile(directory);
   t.equal(setAttribute(directory, "system.posix_acl_default", ONE_READER), 0);
-  await replaceFile(file, NEW);
+  await writeWatched(file, NEW);
   t.equal(attribute(file, ACL), undefined);
 });
 
 t.test("a file with a hard link is not replaced", async (t) => {
   const file = oldFile(tempDirectory(t));
   linkSync(file, `${file}.link`);
-  await t.rejects(replaceFile(file, NEW), /would lose its hard links/);
+  await t.rejects(writeWatched(file, NEW), /would lose its hard links/);
 });
 
 t.test("a file whose ACL cannot be kept is not replaced", async (t) => {
   const file = oldFile(tempDirectory(t));
   t.equal(setAttribute(file, ACL, ONE_READER), 0);
   t.capture(calls, "set", () => -1);
-  await t.rejects(replaceFile(file, NEW), /would lose its ACL/);
+  await t.rejects(writeWatched(file, NEW), /would lose its ACL/);
   t.same([readFileSync(file, "utf8"), attribute(file, ACL)], ["old", ONE_READER]);
 });
 
@@ -65,16 +75,45 @@ t.test("a link to a missing file stays a link, and a pipe stays a pipe", async (
   const directory = tempDirectory(t);
   const [link, pipe] = [join(directory, "link"), join(directory, "pipe")];
   symlinkSync("missing", link);
-  await replaceFile(link, NEW);
+  await writeWatched(link, NEW);
   t.same([readlinkSync(link), readFileSync(link)], ["missing", NEW]);
   execFileSync("mkfifo", [pipe]);
-  t.same(await Promise.all([readFile(pipe), replaceFile(pipe, NEW)]), [NEW, undefined]);
+  t.same(await Promise.all([readFile(pipe), writeWatched(pipe, NEW)]), [NEW, undefined]);
   t.ok(statSync(pipe).isFIFO());
 });
 
 t.test("a link into a missing directory is an error, and stays a link", async (t) => {
   const link = join(tempDirectory(t), "link");
   symlinkSync("missing/file", link);
-  await t.rejects(replaceFile(link, NEW));
+  await t.rejects(writeWatched(link, NEW));
   t.equal(readlinkSync(link), "missing/file");
+});
+
+t.test("a file keeps a mode that is open to all users", async (t) => {
+  const file = oldFile(tempDirectory(t));
+  chmodSync(file, 0o755);
+  await writeWatched(file, NEW);
+  t.equal(statSync(file).mode & 0o777, 0o755);
+});
+
+t.test(
+  "another user's link is not followed, to a file or a device",
+  { skip: process.getuid?.() !== 0 && "needs root" },
+  async (t) => {
+    const directory = tempDirectory(t);
+    const file = oldFile(directory);
+    for (const [name, target] of Object.entries({ "to-file": file, "to-device": "/dev/null" })) {
+      symlinkSync(target, join(directory, name));
+      lchownSync(join(directory, name), 65_534, 65_534);
+      await t.rejects(writeWatched(join(directory, name), NEW), /not followed/, name);
+    }
+    t.equal(readFileSync(file, "utf8"), "old");
+  },
+);
+
+t.test("a private file of kvadm keeps its ACL too", async (t) => {
+  const file = oldFile(tempDirectory(t));
+  t.equal(setAttribute(file, ACL, ONE_READER), 0);
+  await WholeFile.save(file, NEW, true);
+  t.equal(attribute(file, ACL), ONE_READER);
 });
