@@ -68,7 +68,10 @@ t.test(
   "a client with a missing or outdated key gets the cause and advice",
   { timeout: 300_000 },
   async (t) => {
-    t.match(await kvcli("get a"), { status: 5, stderr: /accepts only encrypted links: .*--key-file/ });
+    t.match(await kvcli("get a"), {
+      status: 5,
+      stderr: /accepts only encrypted links, which need a key; .*--key-file/,
+    });
     const forged = join(dir, "forged.key");
     writeFileSync(forged, formatToken(newToken("admin")), { mode: 0o600 });
     t.match(await kvcli(`--key-file ${forged} get a`), { status: 5, stderr: /has a different secret/ });

@@ -33,7 +33,11 @@ t.test(
     t.match(await on("n2", "kvcli", "put a 1"), { status: 0 });
     t.match(await on("n1", "kvcli", "history a"), { status: 0, stdout: /root@n2/ });
     const named = await on("n1", "kvcli", `get a -E ${cluster.endpoints()[0]}`);
-    t.match(named, { status: 5, stderr: /only encrypted/ }, "the keys go to no endpoint that was named");
+    t.match(
+      named,
+      { status: 5, stderr: /need a key; omit --endpoints to use this node.s own keys\n$/ },
+      "the keys go to no endpoint that was named",
+    );
     copyKeys("n1");
     t.match(await on("copy", "kvcli", "get a"), { status: 5 }, "one member's keys are not another's");
 

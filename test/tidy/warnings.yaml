@@ -107,9 +107,6 @@ cli/shared/capture/coverage.ts:
   is missing: a node did not answer, and the result lists it
 cli/shared/program/job.ts:
   withHint: it prints the warnings of jobs, which are listed one by one
-cli/shared/syntax/time-option.ts:
-  using the first: the clocks differ by under a minute, and the user's own is used
-
 client/live/live.ts:
   message: the application keeps the last valid value, and has no handler for the reason
 system/io/open-system.ts:

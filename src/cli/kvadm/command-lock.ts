@@ -12,11 +12,11 @@ import { RESERVATION_LEASES } from "../../core/kv/stop-reservation.ts";
 import { pause } from "../../system/io/system-timers.ts";
 import type { Run } from "../shared/program/command.ts";
 import { print } from "../shared/program/output.ts";
-import { timeoutOf } from "../shared/session/session.ts";
+import { timeLimitOf } from "../shared/session/session.ts";
 
 /** How long a crashed command blocks the next one. */
 const TTL_MS = 5_000;
-const WAIT_MS_MIN = 30_000;
+const WAIT_MS = 30_000;
 const POLL_MS = 100;
 const RELEASE_MS = 1_000;
 
@@ -69,7 +69,7 @@ export function isLockLost(error: unknown): boolean {
 async function acquire(run: Run, client: Client, subject: string): Promise<HeldLease | undefined> {
   let hash = createHash("sha256").update(subject).digest();
   let isWaiting = false;
-  const endMs = performance.now() + Math.max(WAIT_MS_MIN, timeoutOf(run));
+  const endMs = performance.now() + (timeLimitOf(run) ?? WAIT_MS);
   const obstacle = `another kvadm command is changing ${subject}`;
   while (performance.now() < endMs) {
     const leaseId = RESERVATION_LEASES.first + hash.readUInt32BE();

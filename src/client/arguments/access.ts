@@ -18,7 +18,7 @@ export function withAccess(
   return {
     ...options,
     endpoints: addressesOf(named, "KVD_ENDPOINTS"),
-    ...(keyFile === undefined ? {} : { keyFile }),
+    ...(keyFile ? { keyFile } : {}),
   };
 }
 

@@ -1,3 +1,4 @@
+import { setTimeout } from "node:timers/promises";
 import type { Terminal } from "../../../src/cli/shared/terminal/terminal.ts";
 
 interface FakeTerminalOptions {
@@ -74,8 +75,9 @@ export class FakeTerminal implements Terminal {
     yield new Uint8Array(Buffer.from(this.stdin));
   }
 
-  async whenInputEnds(): Promise<void> {
-    // The input has ended.
+  /** The user ends the input after reading the first output. */
+  async whenInputEnds(signal: AbortSignal): Promise<void> {
+    while (this.stdout === "" && !signal.aborted) await setTimeout(5);
   }
 
   async flushed(): Promise<void> {

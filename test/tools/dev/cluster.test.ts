@@ -56,6 +56,11 @@ t.test("a cluster of real processes serves, survives a kill, is found again, and
   writeState(dir, entries);
   const url = execFileSync("sh", ["-c", `${terminal.stdout}printf %s "$KVD_URL"`], { encoding: "utf8" });
   t.equal(url, `http://${http}`, "a shell runs nothing from the state file");
+  const selection = execFileSync("sh", ["-c", `${terminal.stdout}printf %s "$KVD_CONTEXT,$KVD_KEY_FILE"`], {
+    encoding: "utf8",
+    env: { KVD_CONTEXT: "prod", KVD_KEY_FILE: "prod.key" },
+  });
+  t.equal(selection, "(none),", "an earlier selection ends");
 
   t.throws(() => again.start("n1"), /already running/);
   t.throws(() => again.pause("n9"), /there is no node 'n9'.*n1, n2, n3/);

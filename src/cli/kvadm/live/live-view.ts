@@ -35,14 +35,21 @@ export function canShowLive({ isOutputTty, environment }: Terminal): boolean {
  * Shows `subject` full-screen until `q` (exit code 0) or a signal (its exit code), then restores the terminal. Rejects if
  * the first refresh fails; later failures are shown on the screen.
  */
-export async function showLive(terminal: Terminal, subject: LiveSubject): Promise<ExitCode> {
+export async function showLive(
+  terminal: Terminal,
+  subject: LiveSubject,
+  timeUp?: AbortSignal,
+): Promise<ExitCode> {
   await subject.look();
   const interruption = new EndSignals();
   try {
     const view = new LiveView(terminal, subject);
     const onSignal = (): void => view.end(interruption.status ?? EXIT_CODES.interrupted);
     interruption.signal.addEventListener("abort", onSignal);
-    return await view.run();
+    timeUp?.addEventListener("abort", onSignal);
+    const status = await view.run();
+    timeUp?.throwIfAborted();
+    return status;
   } finally {
     interruption.release();
   }

@@ -37,7 +37,7 @@ import type { Run } from "../../shared/program/command.ts";
 import { print, warn } from "../../shared/program/output.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
 import { isOwnAddress } from "../../shared/session/local-node.ts";
-import { namedTimeoutOf, timeoutOf, withClient } from "../../shared/session/session.ts";
+import { timeLimitOf, timeoutOf, withClient } from "../../shared/session/session.ts";
 import { type AddStep, hasKey, refuseOther } from "./addition.ts";
 import { certificateOnly, type Inheritance, inheritanceOf } from "./inheritance.ts";
 import { retireInitialMemberFiles } from "./initial-member-files.ts";
@@ -78,7 +78,7 @@ export class Joining {
   #isReplacement = false;
 
   constructor(run: Run, joiner: Joiner, directory: JoinDirectory) {
-    this.#limitMs = namedTimeoutOf(run) ?? Number.POSITIVE_INFINITY;
+    this.#limitMs = timeLimitOf(run) ?? Number.POSITIVE_INFINITY;
     this.#run = { ...run, args: run.args.with("timeout", `${Math.min(this.#limitMs, REQUEST_MS_MAX)}ms`) };
     this.#joiner = joiner;
     this.#directory = directory;

@@ -19,7 +19,7 @@ import { unsafe } from "../../../tools/shards/map-guards.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { print } from "../../shared/program/output.ts";
 import type { Json } from "../../shared/program/result.ts";
-import { namedTimeoutOf } from "../../shared/session/session.ts";
+import { timeLimitOf } from "../../shared/session/session.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 
 const POLL_MS = 200;
@@ -52,7 +52,7 @@ export function moveProgress({ map, groups }: GroupPoll): string | undefined {
 
 /** Waits for all shard moves, and returns the map. `--timeout`, Ctrl-C or a lasting obstacle ends the wait, but not the moves. */
 export async function awaitMoves(run: Run, client: Client, start: ShardMap): Promise<ShardMap> {
-  const timeoutMs = namedTimeoutOf(run);
+  const timeoutMs = timeLimitOf(run);
   const endMs = performance.now() + (timeoutMs ?? Number.POSITIVE_INFINITY);
   const progress = new ProgressLine(run.terminal, () => performance.now());
   let obstacle: { readonly text: string; readonly sinceMs: number; isTold: boolean } | undefined;

@@ -19,7 +19,7 @@ import { awaitMembers, hasLeader, type PolledMember } from "../../../tools/monit
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { print, printResult, warn } from "../../shared/program/output.ts";
-import { interrupted, ownPrefix, timeoutOf, withClient } from "../../shared/session/session.ts";
+import { interrupted, ownPrefix, timeLimitOf, timeoutOf, withClient } from "../../shared/session/session.ts";
 import { keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { wrapped } from "../../shared/terminal/physical-lines.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
@@ -59,7 +59,8 @@ export const benchCommand: Command = {
   run: bench,
 };
 
-function planOf(args: Arguments): BenchPlan {
+function planOf(run: Run): BenchPlan {
+  const { args } = run;
   const size = args.optionalText("size") ?? "256";
   const valueBytes = sizeBytes(size);
   if (valueBytes === undefined || valueBytes > VALUE_BYTES_MAX)
@@ -79,7 +80,13 @@ function planOf(args: Arguments): BenchPlan {
     msMin: 100,
     msMax: 3_600_000,
   });
-  return { clients, valueBytes, durationMs, setsMax, rate: args.integer("rate", 1, RATE_MAX) };
+  return {
+    clients,
+    valueBytes,
+    durationMs: Math.min(durationMs, timeLimitOf(run) ?? durationMs),
+    setsMax,
+    rate: args.integer("rate", 1, RATE_MAX),
+  };
 }
 
 /** Shrinks a plan to the cluster's limits. `--max-sets` overrides the limit on history. */
@@ -111,7 +118,7 @@ function spaceLimitFor(
 }
 
 async function bench(run: Run): Promise<ExitCode> {
-  const asked = planOf(run.args);
+  const asked = planOf(run);
   const typed = run.args.optionalText("prefix");
   const base =
     typed === undefined

@@ -14,6 +14,7 @@ import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
+import { timeLimited } from "../../shared/session/time-limit.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import {
   CONDITION_OPTIONS,
@@ -48,7 +49,7 @@ export const delCommand: Command = {
     ["$0 del --prefix app/ --expect-count 12", "all twelve or nothing"],
     ["$0 del --range app/a app/n --yes", "app/a up to, not including, app/n"],
   ],
-  run: del,
+  run: timeLimited(del),
 };
 
 interface Deleted {

@@ -58,7 +58,7 @@ interface Tally {
 
 async function diff(run: Run): Promise<ExitCode> {
   const { args } = run;
-  const [from, to] = [pointOption(args, "from"), pointOption(args, "to")];
+  const [from, to] = [await pointOption(run, "from"), await pointOption(run, "to")];
   if (from === undefined)
     throw usageError("--from is missing; specify a time or a revision, as in --from 10m");
   const text = args.optionalText("prefix");

@@ -40,7 +40,7 @@ async function exportKeys(run: Run): Promise<ExitCode> {
     const { limit, ...interval } = args.optionalText("prefix")
       ? named
       : pageOf(args, await ownPrefix(run, client));
-    const options = { ...interval, ...readOptionsOf(run), ...pastOf(run.args) };
+    const options = { ...interval, ...readOptionsOf(run), ...(await pastOf(run)) };
     await tellRevisionAt(run, client, options);
     for await (const { items } of pagesUpTo(client, options, limit)) {
       for (const item of items) terminal.out(`${lineOf(item)}\n`);

@@ -47,7 +47,7 @@ async function get(run: Run): Promise<Result | ExitCode> {
     throw usageError("kvcli get <key>: the key argument is missing; see kvcli get --help");
   if (run.args.has("limit")) throw usageError("--limit requires --prefix");
   const key = keyOf(run.args, typed);
-  const options = { ...readOptionsOf(run), ...pastOf(run.args) };
+  const options = { ...readOptionsOf(run), ...(await pastOf(run)) };
   const decoder = await decoderOf(run);
   const reply = await withClient(run, async (client) => {
     await tellRevisionAt(run, client, { key, ...options });

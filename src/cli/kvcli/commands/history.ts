@@ -11,6 +11,7 @@ import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
 import { withClient } from "../../shared/session/session.ts";
+import { timeLimited } from "../../shared/session/time-limit.ts";
 import { IDENTITY_OPTION } from "../../shared/syntax/backup-options.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { changeResult } from "../data/change-lines.ts";
@@ -48,7 +49,7 @@ export const historyCommand: Command = {
     ["$0 history --prefix app/ --since 7d", "every change of the last week"],
     ["$0 get app/cfg --rev 41", "read the value at revision 41"],
   ],
-  run: history,
+  run: timeLimited(history),
 };
 
 async function history(run: Run): Promise<ExitCode> {
@@ -67,7 +68,7 @@ async function history(run: Run): Promise<ExitCode> {
     ...readOptionsOf(run),
     ...(limit === undefined ? {} : { limit }),
     ...(before === undefined ? {} : { before }),
-    ...atOf(args, "before"),
+    ...(await atOf(run, "before")),
   };
 
   const decoder = await decoderOf(run);

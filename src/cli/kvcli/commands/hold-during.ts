@@ -3,14 +3,19 @@ import type { Client } from "../../../client/client.ts";
 import type { Lock } from "../../../client/locks/lock.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { runHeld } from "../../../system/processes/held-command.ts";
 import { EndSignals, onSignals, SERVICE_SIGNALS } from "../../../system/processes/signals.ts";
 import type { Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { warn } from "../../shared/program/output.ts";
-import { withClient } from "../../shared/session/session.ts";
+import { timeLimitOf, withClient } from "../../shared/session/session.ts";
+import { GRACE_MS, notFinished } from "../../shared/session/time-limit.ts";
 import { jobEnvironment } from "./job-environment.ts";
+
+const NOTHING_HELD =
+  "there is no command, and the input has ended, so nothing was held: specify a command after --, or hold it with --until-signal";
 
 /** A held lock, or the leadership of an election. */
 export interface HeldLock {
@@ -22,7 +27,7 @@ export interface HeldLock {
 
 /**
  * Acquires a lock, holds it while the command `words` runs, and releases it. Without a command, it holds the lock
- * until the input ends. A signal ends both the wait and the hold.
+ * until the input ends. A signal ends both the wait and the hold, and `--timeout` only the wait.
  */
 export async function holdDuring(
   run: Run,
@@ -30,22 +35,31 @@ export async function holdDuring(
   acquire: (client: Client, signal: AbortSignal) => Promise<HeldLock>,
 ): Promise<ExitCode> {
   const isService = words.length > 0 || run.args.flag("until-signal");
-  if (!isService && run.terminal.isInputNull?.())
-    throw usageError(
-      "there is no command, and the empty input would release it immediately: specify a command after --, or hold it with --until-signal",
-    );
   const job = { words, inherited: words.length === 0 ? {} : await jobEnvironment(run) };
   const interruption = new EndSignals();
   // A reload signal sent to every instance of a service must not kill the waiting ones.
   const stopIgnoring = onSignals(isService ? SERVICE_SIGNALS : [], () => undefined);
+  const inputEnd = new AbortController();
+  if (!isService) void run.terminal.whenInputEnds(inputEnd.signal).then(() => inputEnd.abort());
+  const end = AbortSignal.any([interruption.signal, inputEnd.signal]);
+  const limitMs = timeLimitOf(run);
+  const timeUp = new AbortController();
+  const timer =
+    limitMs === undefined ? undefined : new SystemTimers().after(limitMs + GRACE_MS, () => timeUp.abort());
   try {
-    return await withClient(run, async (client) =>
-      hold(run, await acquire(client, interruption.signal), job, interruption),
-    );
+    return await withClient(run, async (client) => {
+      const held = await acquire(client, AbortSignal.any([end, timeUp.signal])).catch((error: unknown) => {
+        if (inputEnd.signal.aborted && !interruption.signal.aborted) throw usageError(NOTHING_HELD);
+        throw timeUp.signal.aborted && !end.aborted ? notFinished(run, error) : error;
+      });
+      return hold(run, held, { ...job, end }, interruption);
+    });
   } catch (error) {
     if (interruption.status !== undefined && !(error instanceof ProgramError)) return interruption.status;
     throw error;
   } finally {
+    timer?.cancel();
+    inputEnd.abort();
     interruption.release();
     stopIgnoring();
   }
@@ -54,12 +68,14 @@ export async function holdDuring(
 interface HeldJob {
   readonly words: readonly string[];
   readonly inherited: Run["terminal"]["environment"];
+  /** Ends a hold without a command. */
+  readonly end: AbortSignal;
 }
 
 async function hold(
   run: Run,
   held: HeldLock,
-  { words, inherited }: HeldJob,
+  { words, inherited, end }: HeldJob,
   interruption: EndSignals,
 ): Promise<ExitCode> {
   const { lock } = held;
@@ -68,7 +84,8 @@ async function hold(
   let isOverdue = false;
   try {
     if (words.length === 0) {
-      await holdWithoutCommand(run, AbortSignal.any([lost, interruption.signal]));
+      const over = AbortSignal.any([lost, end]);
+      if (!over.aborted) await once(over, "abort");
     } else {
       const environment = {
         ...inherited,
@@ -81,9 +98,9 @@ async function hold(
       const onGuardReplaced = (signal: string): void =>
         warn(run, `the command's guard process was killed by ${signal}; started a new one`);
       const command = { words, environment, lost, heldForMs, interruption, leavesRunning, onGuardReplaced };
-      const end = await runHeld(command);
-      ({ status, isOverdue } = end);
-      tellLeftovers(run, held, end.leftovers);
+      const ended = await runHeld(command);
+      ({ status, isOverdue } = ended);
+      tellLeftovers(run, held, ended.leftovers);
     }
   } finally {
     if (!lost.aborted) await release(run, held);
@@ -92,14 +109,6 @@ async function hold(
   const why =
     lost.reason instanceof Error ? `: ${lost.reason.message}` : ": its lease was not confirmed in time";
   throw new ProgramError(`${held.title} was lost${why}`, { reason: "lost", code: "lost" });
-}
-
-async function holdWithoutCommand({ args, terminal }: Run, end: AbortSignal): Promise<void> {
-  if (args.flag("until-signal")) {
-    if (!end.aborted) await once(end, "abort");
-    return;
-  }
-  await terminal.whenInputEnds(end);
 }
 
 function tellLeftovers(run: Run, { title }: HeldLock, leftovers: readonly string[]): void {

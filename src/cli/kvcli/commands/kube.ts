@@ -1,6 +1,7 @@
 import type { Options, PositionalOptions } from "yargs";
 import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
 import type { Command } from "../../shared/program/command.ts";
+import { timeLimited } from "../../shared/session/time-limit.ts";
 import { IDENTITY_OPTION } from "../../shared/syntax/backup-options.ts";
 import { ETCD_FILE_OPTIONS } from "../../shared/syntax/snapshot-input.ts";
 import { AT_OPTION } from "../../shared/syntax/time-option.ts";
@@ -49,7 +50,7 @@ const changesCommand: Command = {
     ["$0 kube changes --since 10m -n shop", "list recent changes in one namespace"],
     ["$0 kube changes deployment/web -n shop", "show changed fields and their authors for the last week"],
   ],
-  run: async (run) => (await import("../kube/changes.ts")).changes(run),
+  run: timeLimited(async (run) => (await import("../kube/changes.ts")).changes(run)),
 };
 
 const restoreCommand: Command = {
@@ -88,7 +89,7 @@ const restoreCommand: Command = {
     ["$0 kube restore --release web -n shop", "undo helm uninstall web"],
     ["$0 kube restore namespace/shop --from etcd.db --manifests", "YAML from a snapshot, without a cluster"],
   ],
-  run: async (run) => (await import("../kube/restore.ts")).restore(run),
+  run: timeLimited(async (run) => (await import("../kube/restore.ts")).restore(run)),
 };
 
 const getCommand: Command = {
@@ -107,7 +108,7 @@ const getCommand: Command = {
     ["$0 kube get -n shop --from etcd.db", "list a namespace's objects, without a cluster"],
     ["$0 kube get deployment/web -n shop --from etcd.db", "print one object as YAML"],
   ],
-  run: async (run) => (await import("../kube/get.ts")).get(run),
+  run: timeLimited(async (run) => (await import("../kube/get.ts")).get(run)),
 };
 
 const diffCommand: Command = {
@@ -120,7 +121,7 @@ const diffCommand: Command = {
   },
   options: CHANGE_OPTIONS,
   examples: [["$0 kube diff friday.db monday.db -n shop", "show what changed over the weekend"]],
-  run: async (run) => (await import("../kube/diff.ts")).diff(run),
+  run: timeLimited(async (run) => (await import("../kube/diff.ts")).diff(run)),
 };
 
 export const kubeCommand: Command = {

@@ -10,6 +10,7 @@ import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { warn } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { interrupted, ownPrefix, withClient } from "../../shared/session/session.ts";
+import { timeLimited } from "../../shared/session/time-limit.ts";
 import { keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 
@@ -36,7 +37,7 @@ export const latencyCommand: Command = {
     ["$0 latency --writes", "also measure durable writes"],
     ["$0 latency --writes --prefix app/", "measure a specific shard, or a prefix that your key can access"],
   ],
-  run: latency,
+  run: timeLimited(latency),
 };
 
 type Question = readonly [what: string, ask: () => Promise<unknown>];
@@ -122,7 +123,7 @@ async function measure(
 }
 
 /** Uses a separate client, because Ctrl-C at the prompt closes the session's clients. */
-async function remove({ session: _, ...run }: Run, key: Uint8Array): Promise<void> {
+async function remove({ session: _, timeUp: __, ...run }: Run, key: Uint8Array): Promise<void> {
   try {
     await withClient(run, (client) => client.delete(key));
   } catch (error) {

@@ -1,4 +1,3 @@
-import { existsSync, statSync } from "node:fs";
 import { hostname } from "node:os";
 import type { Options } from "yargs";
 import { bytesOf } from "../../../client/arguments/key-bytes.ts";
@@ -15,7 +14,7 @@ import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
-import { interrupted, namedTimeoutOf, withClient } from "../../shared/session/session.ts";
+import { interrupted, timeLimitOf, withClient } from "../../shared/session/session.ts";
 import { newTtlOf, readValue, VALUE_OPTIONS } from "../data/data-options.ts";
 import { holdDuring } from "./hold-during.ts";
 import { warnOfOutage } from "./watch.ts";
@@ -82,7 +81,7 @@ async function lock(run: Run): Promise<Result | ExitCode> {
     throw usageError(
       "a kvcli prompt or script cannot hold a lock: run kvcli lock NAME -- COMMAND from your shell",
     );
-  const words = heldWordsOf(run, { name });
+  const words = heldWordsOf(run);
   const wait = waitOf(run);
   const text = run.args.optionalText("value");
   const options = {
@@ -200,11 +199,7 @@ async function campaign(run: Run, name: string, text: string): Promise<ExitCode>
     throw usageError(
       "a kvcli prompt or script cannot hold leadership: run kvcli elect NAME VALUE -- COMMAND from your shell",
     );
-  const words = heldWordsOf(run, { name, value: text });
-  if (text === "-" && words.length === 0 && !run.args.flag("until-signal"))
-    throw usageError(
-      "reading the value from stdin would end the leadership immediately: specify a command after --",
-    );
+  const words = heldWordsOf(run);
   const value = await readValue(run, text);
   return holdDuring(run, words, async (client, signal) => {
     const leadership = await client.campaign(name, value, { ...newTtlOf(run.args), signal });
@@ -224,7 +219,7 @@ async function showLeader(run: Run, name: string): Promise<Result> {
 
 async function observe(run: Run, name: string): Promise<ExitCode> {
   const interruption = new EndSignals();
-  const timeoutMs = namedTimeoutOf(run);
+  const timeoutMs = timeLimitOf(run);
   const over = new AbortController();
   const timer = timeoutMs === undefined ? undefined : new SystemTimers().after(timeoutMs, () => over.abort());
   const line = run.session === undefined ? [] : [run.session.interrupt];
@@ -268,20 +263,8 @@ function lockNameOf(args: Arguments): string {
   return name;
 }
 
-function isProgram(word: string): boolean {
-  if (/^\.\.?\//.test(word)) return true;
-  const stats = word.includes("/") && existsSync(word) ? statSync(word) : undefined;
-  return stats?.isFile() === true && (stats.mode & 0o111) !== 0;
-}
-
-/** The command that follows the `leading` arguments. Its words must be valid UTF-8 to be passed on unchanged. */
-function heldWordsOf({ args, argv }: Run, leading: Readonly<Record<string, string>>): readonly string[] {
-  // After an unset shell variable, the command takes the place of the name or the value.
-  for (const [what, word] of Object.entries(leading))
-    if (isProgram(word) && argv.indexOf(word) > argv.indexOf("--") && !args.flag("until-signal"))
-      throw usageError(
-        `${word} would be the ${what}, and would not run: put the ${what} before --, and the command after it`,
-      );
+/** The command's words, which must be valid UTF-8 to be passed on unchanged. */
+function heldWordsOf({ args }: Run): readonly string[] {
   const words = args.texts("command");
   if (words[0] === "") throw usageError("the command after -- is empty");
   if (words.length > 0 && args.flag("until-signal"))

@@ -55,7 +55,7 @@ async function ls(run: Run): Promise<ExitCode> {
     const { limit, ...interval } = args.optionalText("prefix")
       ? named
       : pageOf(args, await ownPrefix(run, client));
-    const options = { ...interval, ...readOptionsOf(run), ...pastOf(run.args), keysOnly: !isLong };
+    const options = { ...interval, ...readOptionsOf(run), ...(await pastOf(run)), keysOnly: !isLong };
     await tellRevisionAt(run, client, options);
     const pages = pagesUpTo(client, options, limit);
     return printItems(run, pages, viewOf(isLong, isTree));

@@ -74,7 +74,7 @@ async function range(run: Run): Promise<ExitCode> {
 /** Prints the key-value pairs in a range. Exits with code 1 if it is empty. */
 export async function printRange(run: Run, interval: IntervalOptions): Promise<ExitCode> {
   const limit = limitOf(run.args);
-  const options = { ...interval, ...readOptionsOf(run), ...pastOf(run.args) };
+  const options = { ...interval, ...readOptionsOf(run), ...(await pastOf(run)) };
   const view = await viewOf(run);
   const count = await withPrefixClient(run, async (client) => {
     await tellRevisionAt(run, client, options);
@@ -118,7 +118,7 @@ async function count(run: Run): Promise<Result> {
   const named = prefixText ? keyBoundOf(run.args, prefixText) : undefined;
   const found = await withPrefixClient(run, async (client) => {
     const prefix = named ?? (await ownPrefix(run, client));
-    const options = { prefix, ...readOptionsOf(run), ...pastOf(run.args) };
+    const options = { prefix, ...readOptionsOf(run), ...(await pastOf(run)) };
     await tellRevisionAt(run, client, options);
     return (await client.count(options)).count;
   });

@@ -10,6 +10,7 @@ import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
+import { timeLimited } from "../../shared/session/time-limit.ts";
 import { GENERATION_OPTION, IDENTITY_OPTION } from "../../shared/syntax/backup-options.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { AT_OPTION } from "../../shared/syntax/time-option.ts";
@@ -84,7 +85,7 @@ export const restoreCommand: Command = {
       "restore from a backup if the history has been compacted",
     ],
   ],
-  run: restore,
+  run: timeLimited(restore),
 };
 
 type Counts = Record<RestoreStep["action"], number>;
@@ -102,7 +103,7 @@ async function restore(run: Run): Promise<ExitCode> {
   const keys = keysOf(args);
   const path = args.optionalPath("from");
   if (path === undefined) {
-    const from = pointOf(args);
+    const from = await pointOf(run);
     return withPrefixClient(run, (client) => restoreKeys(run, client, keys, { from }));
   }
   if (args.has("rev")) throw usageError("--from and --rev are mutually exclusive; specify a time with --at");
@@ -163,10 +164,11 @@ function keysOf(args: Arguments): KeysOptions {
   return key === undefined ? intervalOf(args) : { key: keyOf(args, key) };
 }
 
-function pointOf(args: Arguments): PastPoint {
+async function pointOf(run: Run): Promise<PastPoint> {
+  const { args } = run;
   const needless = ["identity", "folder"].find((name) => args.has(name));
   if (needless !== undefined) throw usageError(`--${needless} requires --from`);
-  const { at } = atOf(args, "rev");
+  const { at } = await atOf(run, "rev");
   if (at !== undefined) return at;
   const text = args.optionalText("rev");
   if (text === undefined)

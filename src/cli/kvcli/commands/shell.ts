@@ -26,16 +26,18 @@ export const SHELL_OPTIONS: Readonly<Record<string, Options>> = {
 export async function runShell(program: Program, run: Run): Promise<ExitCode> {
   const { args, terminal } = run;
   const file = args.optionalText("file");
+  const timeout = args.optionalText("timeout");
   const clients = new SharedClients();
   try {
     const environment = await environmentOf(run);
     if (file === undefined && terminal.isInputTty && terminal.isOutputTty)
-      return await runPrompt({ program, terminal, clients, environment });
+      return await runPrompt({ program, terminal, clients, timeout, environment });
     const isInputTaken = file === undefined || file === "-";
     const options = { environment, isInputTaken, isQuiet: args.flag("quiet") };
     const interpreter = new Interpreter({
       program,
       clients,
+      timeout,
       terminal: new CapturedTerminal(terminal, options),
     });
     const pieces = isInputTaken ? terminal.input() : filePieces(file);
@@ -52,12 +54,8 @@ export async function runShell(program: Program, run: Run): Promise<ExitCode> {
 
 /** Converts the global options to their environment variables. */
 async function environmentOf(run: Run): Promise<Readonly<Record<string, string>>> {
-  const variables = { ...(await selectionVariables(run)) };
-  for (const name of ["output", "timeout"]) {
-    const value = run.args.optionalText(name);
-    if (value !== undefined) variables[`KVD_${name.toUpperCase()}`] = value;
-  }
-  return variables;
+  const output = run.args.optionalText("output");
+  return { ...(await selectionVariables(run)), ...(output !== undefined && { KVD_OUTPUT: output }) };
 }
 
 /** Maximum length of the excerpt from a failed line. */

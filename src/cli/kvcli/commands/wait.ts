@@ -10,7 +10,7 @@ import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import type { Result } from "../../shared/program/result.ts";
-import { namedTimeoutOf, ownPrefix, withClient } from "../../shared/session/session.ts";
+import { ownPrefix, timeLimitOf, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { isMet, parseCondition } from "../data/condition.ts";
 import { keyOf, READ_OPTIONS, readOptionsOf, readValue, VALUE_OPTIONS } from "../data/data-options.ts";
@@ -51,7 +51,7 @@ async function wait(run: Run): Promise<Result> {
   const condition = await parseCondition(run.args.optionalText("until") ?? "exists", (word) =>
     readValue(run, word),
   );
-  const endMs = performance.now() + (namedTimeoutOf(run) ?? Number.POSITIVE_INFINITY);
+  const endMs = performance.now() + (timeLimitOf(run) ?? Number.POSITIVE_INFINITY);
   const found = await withClient(run, (client) => awaited(run, client, { key, condition, endMs }));
   return resultOf(run, key, found);
 }

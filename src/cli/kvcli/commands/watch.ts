@@ -14,7 +14,7 @@ import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { print, printResult, warn } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
-import { interrupted, namedTimeoutOf, timeoutOf } from "../../shared/session/session.ts";
+import { interrupted, timeLimitOf, timeoutOf } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { keepSnapshot } from "../config/snapshot-file.ts";
 import { bursts } from "../data/bursts.ts";
@@ -82,7 +82,7 @@ export const watchCommand: Command = {
 async function watch(run: Run): Promise<ExitCode> {
   if ((await decoderOf(run)) && (run.args.has("exec") || run.args.has("write")))
     throw usageError("--decode cannot be used with --exec or --write, which pass on the stored bytes");
-  const options = watchOptionsOf(run);
+  const options = await watchOptionsOf(run);
   const quietMs = debounceOf(run.args);
   const job = await changeJobOf(run);
   const until = (signal: AbortSignal): Promise<void> =>
@@ -104,7 +104,7 @@ async function watch(run: Run): Promise<ExitCode> {
   return isInterrupted ? EXIT_CODES.interrupted : EXIT_CODES.done;
 }
 
-function watchOptionsOf(run: Run): WatchOptions {
+async function watchOptionsOf(run: Run): Promise<WatchOptions> {
   const { args } = run;
   const key = args.optionalText("key");
   const prefix = args.optionalText("prefix");
@@ -125,7 +125,7 @@ function watchOptionsOf(run: Run): WatchOptions {
     ...(prefix === undefined ? {} : { prefix: keyBoundOf(args, prefix) }),
     ...(from === undefined ? {} : { from }),
     ...(cursor === undefined ? {} : { cursor }),
-    ...atOf(args, "from", "cursor", "now"),
+    ...(await atOf(run, "from", "cursor", "now")),
     previous: args.flag("prev") || args.flag("decode"),
     progress: true,
     timeoutMs: timeoutOf(run),
@@ -177,7 +177,7 @@ async function follow(
   let isListing = now;
   const onOutage = (error: KvdError): void => {
     // The timer of --timeout starts after the listing, so it cannot end this wait.
-    if (isListing && namedTimeoutOf(run) !== undefined) throw error;
+    if (isListing && timeLimitOf(run) !== undefined) throw error;
     warnOfOutage(run, error);
   };
   const watch = client.watch({ ...options, signal, now, onOutage });
@@ -234,7 +234,7 @@ async function* reportsOf(
   onReady: () => void,
 ): AsyncGenerator<Report> {
   // When current keys are listed, the timer starts after the listing, at the first progress event.
-  let timer = beginsNow(run.args) ? undefined : closeInTime(watch, namedTimeoutOf(run));
+  let timer = beginsNow(run.args) ? undefined : closeInTime(watch, timeLimitOf(run));
   let before = await watch.started.then(
     () => watch.cursor,
     () => undefined,
@@ -250,7 +250,7 @@ async function* reportsOf(
           print(run, { note: "kvcli: the key does not exist; the file will be written once it does\n" });
       }
       awaitsValue &&= event.kind === "progress" && !event.ready;
-      if (event.kind === "progress") timer ??= closeInTime(watch, namedTimeoutOf(run));
+      if (event.kind === "progress") timer ??= closeInTime(watch, timeLimitOf(run));
       if (event.kind !== "progress" || run.args.flag("progress"))
         yield { event, value, from: isListed(run, event) ? 0 : event.revision, cursor, before };
       before = cursor;

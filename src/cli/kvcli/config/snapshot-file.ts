@@ -5,7 +5,7 @@ import { utf8Text } from "../../../core/base/text/utf8.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { printResult } from "../../shared/program/output.ts";
-import { namedTimeoutOf } from "../../shared/session/session.ts";
+import { timeLimitOf } from "../../shared/session/session.ts";
 import { type ChangeJob, endText, runForChange } from "../commands/watch-command.ts";
 import { closeInTime, type Follower, unchanged } from "../commands/watch-follower.ts";
 import { bursts } from "../data/bursts.ts";
@@ -60,7 +60,7 @@ async function* snapshotsOf(
   try {
     for await (const { items, revision, isNew } of statesOf(watch)) {
       onReady();
-      timer ??= closeInTime(watch, namedTimeoutOf(run));
+      timer ??= closeInTime(watch, timeLimitOf(run));
       if (!isNew) continue;
       const members = [...items]
         .sort(([left], [right]) => (left < right ? -1 : 1))

@@ -22,8 +22,8 @@ const KIND = "kube-change";
 const SINCE_MS = 7 * 24 * 3_600_000;
 const SUMMARY_COLUMNS = 100;
 
-export function changes(run: Run): Promise<ExitCode> {
-  const since = timeOption(run.args, "since") ?? new Date(Date.now() - SINCE_MS);
+export async function changes(run: Run): Promise<ExitCode> {
+  const since = (await timeOption(run, "since")) ?? new Date(Date.now() - SINCE_MS);
   if (snapshotPathOf(run) !== undefined)
     throw usageError("--from: specify a backup directory; kvcli kube diff compares two snapshot files");
   return withKubernetes(run, async (kube) => {

@@ -1,6 +1,7 @@
 import { knownDirectories } from "../../../tools/backup/known-directories.ts";
 import { DirectoryBackup, findBackup } from "../../../tools/history/backup.ts";
 import { type Past, pastOf } from "../../../tools/kube/past/history.ts";
+import { clusterTime } from "../../shared/syntax/time-option.ts";
 import { identityAsker } from "../past/backup-identities.ts";
 import { inRegistry, type KubeRun } from "./registry-job.ts";
 
@@ -13,6 +14,6 @@ export function pastFor(run: KubeRun): Promise<Past> {
       path === undefined
         ? await findBackup(cluster, knownDirectories(run.terminal.environment), ask)
         : new DirectoryBackup(path, ask);
-    return pastOf(cluster, backup, Date.now());
+    return pastOf(cluster, backup, +(await clusterTime(run)));
   });
 }

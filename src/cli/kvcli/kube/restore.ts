@@ -51,15 +51,18 @@ const REMEDY_WORDS = { manifests: "--manifests", pointInTime: "--at", force: "ad
 
 const INCOMPLETE = "; the restore is incomplete";
 
-export function restore(run: Run): Promise<ExitCode> {
+export async function restore(run: Run): Promise<ExitCode> {
   const { args } = run;
   if (args.has("show-secrets") && !args.has("manifests"))
     throw usageError("--show-secrets requires --manifests");
-  const [at, path] = [timeOption(args), snapshotPathOf(run)];
+  const path = snapshotPathOf(run);
   const number = args.integer("undo", 0, Number.MAX_SAFE_INTEGER);
   if (number !== undefined) return undo(run, number);
-  if (path === undefined) return withKubernetes(run, (kube) => restoreFromPast(kube, at));
-  if (at !== undefined) throw usageError("a snapshot file holds a single point in time, so omit --at");
+  if (path === undefined) {
+    const at = await timeOption(run);
+    return withKubernetes(run, (kube) => restoreFromPast(kube, at));
+  }
+  if (args.has("at")) throw usageError("a snapshot file holds a single point in time, so omit --at");
   return withSnapshot(run, path, restoreFromFile, "restore");
 }
 

@@ -22,12 +22,12 @@ import { identityAsker } from "./backup-identities.ts";
 const SINCE_MS = 7 * 24 * 3_600_000;
 
 /** `kvcli history` with `--prefix` or `--since`. Exits with code 1 if there are no changes. */
-export function periodHistory(run: Run): Promise<ExitCode> {
+export async function periodHistory(run: Run): Promise<ExitCode> {
   const { args, terminal } = run;
   const isOneKey = args.has("key");
   const root = isOneKey ? keyOf(args, args.text("key")) : keyBoundOf(args, args.text("prefix"));
-  const untilMs = timeOption(args)?.getTime() ?? Number.POSITIVE_INFINITY;
-  const since = timeOption(args, "since") ?? new Date(Math.min(untilMs, Date.now()) - SINCE_MS);
+  const untilMs = (await timeOption(run))?.getTime() ?? Number.POSITIVE_INFINITY;
+  const since = (await timeOption(run, "since")) ?? new Date(Math.min(untilMs, Date.now()) - SINCE_MS);
   if (since.getTime() > untilMs) throw usageError("--since is later than --at: the period is empty");
   const wants = (key: Uint8Array): boolean => (isOneKey ? equalBytes(key, root) : hasPrefix(key, root));
   const period = { sinceMs: Math.max(2, since.getTime()), untilMs, wants };

@@ -4,6 +4,7 @@ import { unescapedBytes } from "../../../core/base/text/escaped-text.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import { showKey } from "../../../system/text/key-text.ts";
+import type { Session } from "../../shared/program/command.ts";
 import { reportError } from "../../shared/program/error-report.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
@@ -26,6 +27,7 @@ export interface InterpreterOptions {
   readonly program: Program;
   readonly terminal: CapturedTerminal;
   readonly clients: SharedClients;
+  readonly timeout?: Session["timeout"];
 }
 
 /**
@@ -102,9 +104,9 @@ export class Interpreter {
   }
 
   #runHandler(words: readonly string[]): Promise<ExitCode> {
-    const { program, terminal, clients } = this.#options;
+    const { program, terminal, clients, timeout } = this.#options;
     terminal.forget();
-    return runProgram(program, words, terminal, { clients, interrupt: this.#interrupt.signal });
+    return runProgram(program, words, terminal, { clients, timeout, interrupt: this.#interrupt.signal });
   }
 
   async #repeat(count: string, words: readonly string[], line: string): Promise<ExitCode> {

@@ -29,6 +29,7 @@ export interface PromptOptions {
   readonly program: Program;
   readonly terminal: Terminal;
   readonly clients: SharedClients;
+  readonly timeout?: string | undefined;
   /** Overrides the process's environment. */
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
@@ -64,13 +65,13 @@ class Prompt {
   #activity: Activity = { kind: "running" };
   #isTimed = false;
 
-  constructor({ program, terminal, clients, environment }: PromptOptions, leave: () => void) {
+  constructor({ program, terminal, clients, timeout, environment }: PromptOptions, leave: () => void) {
     this.#program = program;
     this.#clients = clients;
     this.#leave = leave;
     const capture = { environment, isInputTaken: true, isQuiet: false };
     this.#terminal = new PromptTerminal(terminal, capture, (question) => this.#ask(question));
-    this.#interpreter = new Interpreter({ program, clients, terminal: this.#terminal });
+    this.#interpreter = new Interpreter({ program, clients, timeout, terminal: this.#terminal });
     const session = { clients, interrupt: new AbortController().signal };
     this.#connection = new Connection({
       args: new Arguments({}),

@@ -76,6 +76,8 @@ export interface Session {
   readonly clients: SharedClients;
   /** Aborted when Ctrl-C cancels this command. The session continues. */
   readonly interrupt: AbortSignal;
+  /** The `--timeout` of each command that has none of its own. */
+  readonly timeout?: string | undefined;
 }
 
 /** A command invocation. `argv` is kept so that hints can quote the command line. */

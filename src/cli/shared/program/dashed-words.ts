@@ -42,30 +42,29 @@ export function checkDashedWords(program: CommandTree, argv: readonly string[]):
     throw usageError(
       `nothing was done: for help, run '${name} --help' without arguments; for data, ${ADVICE}`,
     );
-  const jobAt = roles.flatMap((role, at) => (role === "argument" ? [at] : []))[job] ?? roles.length;
-  const isJobCut = roles.slice(jobAt).some((role) => role !== "argument");
   return {
     advice: hasRoom && given < roles.length ? ADVICE : undefined,
-    jobMistake: isJobCut
-      ? `the options after the command may be its own: put -- before the command, and the options of ${program.name} before --`
-      : expectsJob
-        ? missingJob(roles, argv, job)
-        : undefined,
+    jobMistake: job === -1 ? undefined : jobMistake(roles, slots.slice(0, job), expectsJob === true),
   };
 }
 
-/** An unset shell variable leaves `lock NAME --`, `lock -- JOB` or `elect NAME -- JOB`. */
-function missingJob(roles: readonly Role[], argv: readonly string[], job: number): string | undefined {
-  if (!roles.includes("end")) return undefined;
-  const [next, ...rest] = argv.slice(argv.indexOf("--") + 1);
-  if (next === undefined) return "no command follows --: add one, or omit --";
-  const before = roles.slice(0, roles.indexOf("end")).filter((role) => role === "argument").length;
-  if (before >= job || next.startsWith("-")) return undefined;
-  if (before > 0) return "the value is missing: put it before --, and the command after it";
-  // `lock -- NAME JOB` is correct, unless no job is left, or it starts with an option.
-  return rest.length === job - 1 || rest[job - 1]?.startsWith("-")
-    ? "the name is missing: put it before --, and the command after it"
-    : undefined;
+/**
+ * Exactly the `leading` arguments stand before `--`, and the job after it. Otherwise an unset shell variable would let the job's
+ * first word pass for a name.
+ */
+function jobMistake(
+  roles: readonly Role[],
+  leading: readonly string[],
+  expectsJob: boolean,
+): string | undefined {
+  const end = roles.indexOf("end");
+  const before = (end === -1 ? roles : roles.slice(0, end)).filter((role) => role === "argument").length;
+  if (before > leading.length)
+    return `put -- before the command, and the ${leading.join(", ")} and options before --`;
+  if (end === -1 || !expectsJob) return undefined;
+  if (before < leading.length)
+    return `the ${leading[before]} is missing: put it before --, and the command after it`;
+  return end === roles.length - 1 ? "no command follows --: add one, or omit --" : undefined;
 }
 
 /** The role of each word, except for command names and option values. */

@@ -13,8 +13,15 @@ import type { AccessOptions } from "./shared-clients.ts";
 
 /** As KVD_CONTEXT, this selects no context, not even the default one. It is not a valid name. */
 export const NO_CONTEXT = "(none)";
-/** The names of the client's variables, after `KVD_`. */
-const VARIABLES = ["ENDPOINTS", "KEY_FILE", "CONTEXT", "OUTPUT", "TIMEOUT", "CONSISTENCY"];
+/** The names of the client's variables after `KVD_`, each with the others that make it unnecessary. Their flags do too. */
+const VARIABLES: Readonly<Record<string, readonly string[]>> = {
+  ENDPOINTS: ["CONTEXT"],
+  KEY_FILE: ["CONTEXT"],
+  CONTEXT: ["ENDPOINTS"],
+  OUTPUT: [],
+  TIMEOUT: [],
+  CONSISTENCY: [],
+};
 
 /** A value and the name of its source, for messages. */
 type Sourced = readonly [origin: string, value: string];
@@ -75,13 +82,20 @@ async function namedAccessOf(run: Run): Promise<ClusterAccess> {
 /** A pipe can be read only once, but a command may open several clients. */
 const pipedKeys = new WeakMap<Run["args"], string>();
 
-/** Only near misses are refused, because units, jobs and Kubernetes set many other variables with this prefix. */
-function refuseMisspelled({ terminal }: Run): void {
-  for (const [name, value] of Object.entries(terminal.environment)) {
+/**
+ * Refuses a near miss of a setting that is missing. Units, jobs and Kubernetes set many other variables with this prefix, and
+ * one that adds a word to a name, like KVD_ENDPOINTS_DEV, is no typo.
+ */
+function refuseMisspelled({ args, terminal: { environment } }: Run): void {
+  const isGiven = (setting: string): boolean =>
+    args.has(setting.toLowerCase().replace("_", "-")) || Boolean(environment[`KVD_${setting}`]);
+  for (const [name, value] of Object.entries(environment)) {
     const [, typed] = /^KV(?:D|CLI|ADM)_(.+)/.exec(name) ?? [];
     // `watch --exec` sets KVD_KEY.
-    const meant = value && typed && name !== "KVD_KEY" ? nearestName(typed, VARIABLES) : undefined;
-    if (meant !== undefined && name !== `KVD_${meant}`)
+    const meant =
+      value && typed && name !== "KVD_KEY" ? nearestName(typed, Object.keys(VARIABLES)) : undefined;
+    if (meant === undefined || [meant, ...(VARIABLES[meant] ?? [])].some(isGiven)) continue;
+    if (typed === meant || !`_${typed}_`.includes(`_${meant}_`))
       throw usageError(`unknown variable ${name}; did you mean KVD_${meant}? Rename it, or unset it`);
   }
 }
@@ -115,6 +129,22 @@ function addressesIn(endpoints: string): readonly string[] {
     .split(",")
     .flatMap((part) => parseEndpoint(part.trim()) ?? [])
     .map(({ host, port }) => `${host.toLowerCase().replace(/^localhost$/, "127.0.0.1")} ${port}`);
+}
+
+/** The one fix that fits when an encrypted cluster has refused a command without a key. */
+export async function keyAdvice(run: Run): Promise<string> {
+  const { endpoints } = await accessOf(run);
+  const named = addressesIn(endpoints?.[1] ?? "127.0.0.1");
+  const isNamed = (others: string): boolean => addressesIn(others).some((address) => named.includes(address));
+  const { all = [] } = await readContexts(run.terminal).catch(() => ({ all: undefined }));
+  const context = all.find((one) => one.keyFile !== undefined && isNamed(one.endpoints));
+  if (context !== undefined) return `add --context ${context.name} to use its key`;
+  const local = await localNodeOf(run.terminal);
+  if (endpoints !== undefined && local?.keysPath !== undefined && isNamed(local.endpoints.join()))
+    return `omit ${endpoints[0]} to use this node's own keys`;
+  return endpoints === undefined && process.geteuid?.() !== 0
+    ? "run this with sudo, or pass a key with --key-file"
+    : "pass one with --key-file; root on a node creates it with kvadm key create";
 }
 
 /** Credentials imply an encrypted cluster. */

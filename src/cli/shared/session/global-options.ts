@@ -22,6 +22,9 @@ export const GLOBAL_OPTIONS: Readonly<Record<string, Options>> = {
     choices: OUTPUT_FORMATS,
     describe: "output format; or KVD_OUTPUT",
   },
-  timeout: { type: "string", describe: "timeout for the whole command; or KVD_TIMEOUT [5s]" },
+  timeout: {
+    type: "string",
+    describe: "stop waiting after this time [no limit; each request has KVD_TIMEOUT, or 5s]",
+  },
   quiet: { alias: "q", type: "boolean", describe: "suppress the result and only set the exit code" },
 };

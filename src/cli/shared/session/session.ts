@@ -11,14 +11,12 @@ import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import type { Run, Session } from "../program/command.ts";
 import { typedAddress } from "../syntax/member-address.ts";
-import { checkAges, hasAges } from "../syntax/time-option.ts";
-import { accessOf, keyOptionsOf } from "./cluster-access.ts";
+import { accessOf, keyAdvice, keyOptionsOf } from "./cluster-access.ts";
 import { type AccessOptions, openAccess } from "./shared-clients.ts";
 
 const TIMEOUT_MS = 5_000;
 /** A slower name server is left to the client, and counts against its timeout. */
 const LOOKUP_MS = 500;
-const LEADER_MS = 1_000;
 /** A change can be retried under its request id for this long. */
 const REPEATABLE_MS = 10 * 60_000;
 
@@ -34,37 +32,39 @@ export async function withClient<T>(run: Run, use: (client: Client) => Promise<T
     repeatableMs: REPEATABLE_MS,
     ...(await keyOptionsOf(run)),
   };
-  const checked = async (client: Client): Promise<T> => {
-    if (hasAges(run.args)) await compareClocks(run, client);
-    return use(client);
-  };
-  if (run.session !== undefined) return withShared(run.session, options, checked);
+  const explained = (client: Client): Promise<T> =>
+    use(client).catch(async (error: unknown) => {
+      const hasKey = (options.key ?? options.keyFile ?? options.root) !== undefined;
+      if (
+        hasKey ||
+        !(error instanceof KvdError) ||
+        error.failure.code !== "forbidden" ||
+        client.clusterId.length > 0
+      )
+        throw error;
+      throw new KvdError({ ...error.failure, message: `${error.message}; ${await keyAdvice(run)}` });
+    });
+  if (run.session !== undefined) return withShared(run.session, run.timeUp, options, explained);
   const client = await openAccess(options);
   run.timeUp?.addEventListener("abort", () => client.close());
   try {
     run.timeUp?.throwIfAborted();
-    return await checked(client);
+    return await explained(client);
   } finally {
     client.close();
   }
 }
 
-/** Relative times use this machine's clock, but changes are timestamped by the leader's. */
-async function compareClocks(run: Run, client: Client): Promise<void> {
-  await client.ping();
-  const leader = client.members.find(({ name }) => name === client.leader);
-  // The command itself may need no leader, or reach it through another member.
-  const status = leader && (await client.status(leader, { timeoutMs: LEADER_MS }).catch(() => undefined));
-  if (status?.measures !== undefined) checkAges(run, status.measures.wallMs, `that of ${status.name}`);
-}
-
 async function withShared<T>(
   { clients, interrupt }: Session,
+  timeUp: AbortSignal | undefined,
   options: AccessOptions,
   use: (client: Client) => Promise<T>,
 ): Promise<T> {
   try {
     const client = await clients.open(options);
+    timeUp?.addEventListener("abort", () => clients.close());
+    timeUp?.throwIfAborted();
     if (interrupt.aborted) throw interrupted();
     return await use(client);
   } catch (error) {
@@ -134,14 +134,14 @@ function areAllUnknown(hosts: readonly string[], waitMs: number): Promise<boolea
   });
 }
 
-export function timeoutOf(run: Run): number {
-  return namedTimeoutOf(run) ?? TIMEOUT_MS;
+/** How long one request may take, in ms. */
+export function timeoutOf(run: Run, defaultMs = TIMEOUT_MS): number {
+  const text = run.terminal.environment["KVD_TIMEOUT"];
+  return timeLimitOf(run) ?? (text === undefined ? defaultMs : parseDuration(text, "KVD_TIMEOUT"));
 }
 
-/** The timeout in ms, only if the user set one. For commands that otherwise run longer than the default. */
-export function namedTimeoutOf(run: Run): number | undefined {
-  const flag = run.args.optionalText("timeout");
-  const text = flag ?? run.terminal.environment["KVD_TIMEOUT"];
-  if (text === undefined) return undefined;
-  return parseDuration(text, flag === undefined ? "KVD_TIMEOUT" : "--timeout");
+/** The `--timeout` of the command or its script, in ms. Only this ends a wait or a stream; KVD_TIMEOUT never does. */
+export function timeLimitOf({ args, session }: Run): number | undefined {
+  const text = args.optionalText("timeout") ?? session?.timeout;
+  return text === undefined ? undefined : parseDuration(text, "--timeout");
 }

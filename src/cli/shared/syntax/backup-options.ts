@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import type { Options } from "yargs";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { SKEW_MS_MAX } from "../../../core/kv/history/revision-at.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import { withScratch } from "../../../system/files/scratch.ts";
 import { HAND_WRITTEN_BYTES_MAX, readTextOrInput } from "../../../system/files/text-file.ts";
@@ -23,7 +24,7 @@ import { planRestore, type RestorePlan } from "../../../tools/backup/restore/res
 import type { Run } from "../program/command.ts";
 import { quoteWord, withOptions } from "../program/error-report.ts";
 import { runJob } from "../program/job.ts";
-import { checkAges, timeOption } from "./time-option.ts";
+import { timeOption } from "./time-option.ts";
 
 export const BACKUP_POSITIONAL = {
   directory: { type: "string", describe: "the backup directory, or an rclone remote as NAME:PATH" },
@@ -99,6 +100,23 @@ export function readBackup<Result>(
   );
 }
 
+/** Parses a time without a cluster. A backup that is ahead of this machine's clock shows that the cluster's was. */
+export function backupTimeOption(
+  run: Run,
+  name: string,
+  directory: BackupDirectory,
+): Promise<Date | undefined> {
+  return timeOption(run, name, () => {
+    const [ownMs, reachedMs] = [Date.now(), directory.newestRecord(() => undefined)?.until_ms ?? 0];
+    if (reachedMs <= ownMs + SKEW_MS_MAX) return new Date(Math.max(ownMs, reachedMs));
+    throw new ProgramError(
+      `--${name} ${run.args.text(name)} is ambiguous, because the backup extends to ${new Date(reachedMs).toISOString()}, ` +
+        `but this machine's clock reads ${new Date(ownMs).toISOString()}: specify a date and time`,
+      { reason: "usage", code: "ambiguous_time" },
+    );
+  });
+}
+
 interface Restored {
   readonly state: ReplayedState;
   readonly plan: RestorePlan;
@@ -112,12 +130,10 @@ interface Restored {
  */
 export async function restoredBackup(run: Run, restoring: Restoring): Promise<Restored> {
   const { path, beside, defaultMs, clusterId, comparesPermissions, ...replaying } = restoring;
-  const namedMs = timeOption(run.args)?.getTime();
   const identities = await identitiesOf(run);
   return withBackup(run, restoring, async (directory) => {
-    const reachedMs = directory.newestRecord(() => undefined)?.until_ms ?? 0;
-    if (reachedMs > Date.now()) checkAges(run, reachedMs, "the backup's latest state");
-    const atMs = namedMs ?? (await defaultMs?.({ directory, identities, job: replaying.job }));
+    const at = await (clusterId === undefined ? backupTimeOption(run, "at", directory) : timeOption(run));
+    const atMs = at?.getTime() ?? (await defaultMs?.({ directory, identities, job: replaying.job }));
     const selection = { atMs, generation: run.args.optionalText("folder"), clusterId };
     try {
       const plan = await planRestore(directory, selection, replaying.job);

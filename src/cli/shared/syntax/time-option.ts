@@ -1,64 +1,57 @@
 import type { Options } from "yargs";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { pointInTimeOf, TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
-import { showDuration } from "../../../system/text/duration.ts";
-import type { Arguments, Run } from "../program/command.ts";
-import { warn } from "../program/output.ts";
+import type { Run } from "../program/command.ts";
+import { withClient } from "../session/session.ts";
 
 export const AT_OPTION: Readonly<Record<string, Options>> = {
   at: { type: "string", describe: `as of this time: ${TIME_FORMS}` },
 };
 
-/** Clock skew thresholds for a relative time: warn above the first, and fail above the second. */
-const APART_MS = { warned: 2_000, refused: 60_000 };
 const YEAR_MS = 366 * 24 * 3_600_000;
+const NODE_MS = 1_000;
 
-/** Options whose values are relative to the local clock, such as `--at 10m`. */
-const AGES = new WeakMap<Arguments, Map<string, string>>();
+/** So that all times of one command count from the same instant. */
+const CLUSTER_TIMES = new WeakMap<Run["args"], Promise<Date>>();
 
-/** Reads a time option. Except for `--at`, call this before `withClient`, which checks for clock skew. */
-export function timeText(args: Arguments, name: string): string | undefined {
-  const text = args.optionalText(name);
-  if (text !== undefined && apartMs(text, Date.now() + YEAR_MS) > 0)
-    AGES.getOrInsert(args, new Map()).set(name, text);
-  return text;
-}
-
-/** Parses an optional time. A relative time is resolved against the current time, so call this only once. */
-export function timeOption(args: Arguments, name = "at"): Date | undefined {
-  const text = timeText(args, name);
-  if (text === undefined) return undefined;
-  const pointInTime = pointInTimeOf(text, new Date());
-  if (pointInTime !== undefined) return pointInTime;
-  throw usageError(`--${name}: '${text}' is not a time; use ${TIME_FORMS}`);
-}
-
-export function hasAges(args: Arguments): boolean {
-  timeText(args, "at");
-  return AGES.has(args);
-}
-
-/** Throws if a relative time resolves very differently against `clockMs`. `whose` names that clock. */
-export function checkAges(run: Run, clockMs: number, whose: string): void {
-  for (const [name, text] of AGES.get(run.args) ?? []) {
-    const ms = apartMs(text, clockMs);
-    if (ms <= APART_MS.warned) continue;
-    const [own, other] = [Date.now(), clockMs].map((nowMs) =>
-      pointInTimeOf(text, new Date(nowMs))?.toISOString(),
-    );
-    const problem = `--${name} ${text} is ${own} by this machine's clock, but ${other} by ${whose}, ${showDuration(ms)} apart`;
-    if (ms > APART_MS.refused)
-      throw new ProgramError(`${problem}: specify one of these times, and correct the clock that is wrong`, {
-        reason: "usage",
-        code: "ambiguous_time",
-      });
-    warn(run, `${problem}; using the first`);
-  }
-}
-
-function apartMs(text: string, otherMs: number): number {
-  const [own, other] = [Date.now(), otherMs].map(
-    (nowMs) => pointInTimeOf(text, new Date(nowMs))?.getTime() ?? 0,
+/** The time by the leader's clock, which stamps the changes. A read may need no leader, so any node's is second best. */
+export function clusterTime(run: Run): Promise<Date> {
+  return CLUSTER_TIMES.getOrInsertComputed(run.args, () =>
+    withClient(run, async (client) => {
+      const { servedBy } = await client.ping();
+      const statusOf = async (name: string | undefined) => {
+        const member = client.members.find((one) => one.name === name);
+        return member && client.status(member, { timeoutMs: NODE_MS }).catch(() => undefined);
+      };
+      const { measures } = (await statusOf(client.leader)) ?? (await statusOf(servedBy)) ?? {};
+      return new Date(measures?.wallMs ?? Date.now());
+    }),
   );
-  return Math.abs((own ?? 0) - (other ?? 0));
+}
+
+/** Parses an optional time. An age such as `10m` counts back from `clock`, which is read only for a relative time. */
+export async function timeOption(
+  run: Run,
+  name = "at",
+  clock: () => Promise<Date> | Date = () => clusterTime(run),
+): Promise<Date | undefined> {
+  const text = run.args.optionalText(name);
+  if (text === undefined) return undefined;
+  const timeAt = (nowMs: number): Date => {
+    const time = pointInTimeOf(text, new Date(nowMs));
+    if (time === undefined) throw usageError(`--${name}: '${text}' is not a time; use ${TIME_FORMS}`);
+    return time;
+  };
+  const ownMs = Date.now();
+  const own = timeAt(ownMs);
+  if (+own === +timeAt(ownMs + YEAR_MS)) return own;
+  const nowMs = +(await clock());
+  const time = timeAt(nowMs);
+  if ([0, nowMs - ownMs].includes(+time - +own)) return time;
+  // `14:05` is yesterday for a clock that has not reached it yet.
+  throw new ProgramError(
+    `--${name} ${text} is ${own.toISOString()} by this machine's clock, but ${time.toISOString()} by the cluster's: ` +
+      "specify one of these times, and correct the clock that is wrong",
+    { reason: "usage", code: "ambiguous_time" },
+  );
 }

@@ -26,7 +26,7 @@ export async function* inputPieces(): AsyncGenerator<Uint8Array, void, undefined
   }
 }
 
-export function isInputNull(): boolean {
+function isInputNull(): boolean {
   const { rdev } = fstatSync(STDIN);
   return rdev !== 0 && rdev === statSync("/dev/null").rdev;
 }

@@ -3,7 +3,7 @@ import { createInterface } from "node:readline";
 import { isatty } from "node:tty";
 import { EXIT_CODES, type ExitCode } from "../program/exit-codes.ts";
 import { isOutputNull, shareOutput } from "./shared-output.ts";
-import { inputPieces, isInputNull } from "./standard-input.ts";
+import { inputPieces } from "./standard-input.ts";
 
 /** Names of control keys and escape sequences. */
 const NAMED: Readonly<Record<string, string>> = {
@@ -43,8 +43,6 @@ export interface Terminal {
   flushed(): Promise<void>;
   /** Standard input, in chunks as they arrive. */
   input(): AsyncIterable<Uint8Array>;
-  /** Whether stdin is /dev/null, as it is for a script's background jobs. */
-  isInputNull?(): boolean;
   isOutputNull?(): boolean;
   /** Discards stdin until it ends or `signal` aborts. It cannot be read afterwards. */
   whenInputEnds(signal: AbortSignal): Promise<void>;
@@ -85,7 +83,7 @@ function whenInputEnds(signal: AbortSignal): Promise<void> {
     };
     for (const event of ["end", "error", "close"]) stdin.once(event, end);
     signal.addEventListener("abort", end, { once: true });
-    if (signal.aborted) end();
+    if (signal.aborted || stdin.destroyed) end();
     else stdin.resume();
   });
 }
@@ -124,7 +122,6 @@ export function processTerminal(program: string, { mayBlock = true } = {}): Term
         await once(process.stdout, "drain").catch(() => undefined);
     },
     input: inputPieces,
-    isInputNull,
     isOutputNull,
     whenInputEnds,
     isShell: false,

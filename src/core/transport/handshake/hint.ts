@@ -39,12 +39,7 @@ export function isOfOtherCluster(detail: Uint8Array, clusterId: Uint8Array): boo
 export function hintText(detail: Uint8Array): string {
   switch (detail[0]) {
     case HINT.encryptedOnly:
-      return (
-        "accepts only encrypted links: " +
-        "pass a key with --key-file or KVD_KEY_FILE, or with --context alongside -E; " +
-        "root on a node needs none, and creates one with `kvadm key create --out FILE`; " +
-        "openClient takes the option keyFile; a node needs keys in its data directory"
-      );
+      return "accepts only encrypted links, which need a key";
     case HINT.plainOnly:
       return "accepts only unencrypted connections, because its data directory has no keys: connect without a key";
     case HINT.clusterKey:

@@ -14,7 +14,7 @@ import type { AskedGroup } from "../../monitor/group-poll.ts";
 import { leaderOf, type PolledMember } from "../../monitor/poll.ts";
 
 /** The default timeout of each request. A chunk may come from a busy disk. */
-const TIMEOUT_MS = 30_000;
+export const CHUNK_TIMEOUT_MS = 30_000;
 /** Maximum lag for a follower to be considered up to date. */
 const LAG_SLOTS_MAX = 1000;
 
@@ -45,7 +45,7 @@ export interface RemoteSnapshot extends Omit<PulledSnapshot, "manifest"> {
 
 /** Requests a snapshot from a group member. Unless the caller has named one, a member that fails is replaced by the next. */
 export async function fetchSnapshot(group: AskedGroup, fetching: Fetching): Promise<RemoteSnapshot> {
-  const { job, maxAgeMs, sender, chunkTimeoutMs = TIMEOUT_MS } = fetching;
+  const { job, maxAgeMs, sender, chunkTimeoutMs = CHUNK_TIMEOUT_MS } = fetching;
   const [best, ...spares] = group.id === ROOT_GROUP && sender !== undefined ? [sender] : sendersOf(group);
   const least = await watermarkOf(fetching, group, best);
   const options = { least, maxAgeMs, timeoutMs: chunkTimeoutMs, signal: job.signal };

@@ -6,7 +6,8 @@ import { electCommand, lockCommand } from "../../../../src/cli/kvcli/commands/lo
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { openClient } from "../../../../src/client/open.ts";
 import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
-import { runWith } from "../../../framework/processes/run-at.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { runOn, runWith } from "../../../framework/processes/run-at.ts";
 import { tempDirectory } from "../../../framework/scope.ts";
 import { until } from "../../../framework/until.ts";
 
@@ -38,6 +39,24 @@ t.test("without a command the token is printed, and the end of the input ends it
   const told = JSON.parse((await kvcli("lock", "job", "-o", "json", "--value", "me")).stdout);
   t.match(told, { kind: "lock", v: 1, name: "job", token: Number, lease: Number });
   t.match(await client.lockHolder("job"), { holder: undefined, waiters: 0 });
+});
+
+t.test("an input that has ended before the lock is held is an error", async (t) => {
+  for (const line of ["lock backup-job", "elect office backup-job"]) {
+    const terminal = new FakeTerminal({ KVD_ENDPOINTS: cluster.endpoints().join() });
+    terminal.whenInputEnds = async () => {};
+    t.match(await runOn(terminal, KVCLI, line.split(" ")), {
+      status: 2,
+      stdout: /^$/,
+      stderr: /nothing was held/,
+    });
+  }
+});
+
+t.test("--timeout ends the wait for a lock, but not its command", async (t) => {
+  await using _ = await client.lock("taken");
+  t.match(await kvcli("lock", "taken", "--timeout", "1s", "--", "true"), { status: 3, stderr: /--timeout/ });
+  t.match(await kvcli("lock", "free", "--timeout", "2s", "--", "sleep", "2.6"), { status: 0 });
 });
 
 t.test("a lock that another holds is waited for, or not", async (t) => {

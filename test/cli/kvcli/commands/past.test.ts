@@ -195,3 +195,20 @@ t.test("a restore leaves Kubernetes to kvcli kube, except for the deleted object
   t.match(await restore("/registry/my-app/"), { status: 0, stdout: /restored: 1 put/ });
   t.match(await restore("/registry/", "--force"), { status: 0, stdout: /restored: 1 put, 1 deleted/ });
 });
+
+t.test("an age counts back from the cluster's time, whatever this machine's clock says", async (t) => {
+  const { now } = Date;
+  t.teardown(() => void Object.assign(Date, { now }));
+  await store({ "age/k": "good" });
+  await pause(1500);
+  const damagedMs = now();
+  await store({ "age/k": "damaged" });
+  for (const skewMs of [10_000, -3_600_000]) {
+    Date.now = () => now() + skewMs;
+    const at = `${now() - damagedMs + 1500}ms`;
+    t.match(await kvcli("get", "age/k", "--at", at), { status: 0, stdout: /^good$/ }, `${skewMs} ms`);
+  }
+  Date.now = () => now() + 120_000;
+  const soon = `${new Date(now() + 60_000).toISOString().slice(11, 19)}Z`;
+  t.match(await kvcli("get", "age/k", "--at", soon), { status: 2, stderr: /correct the clock/ }, "two days");
+});

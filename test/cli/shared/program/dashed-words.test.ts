@@ -13,7 +13,6 @@ import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 
 async function run(program: Program, ...argv: string[]) {
   const terminal = new FakeTerminal({ KVD_ENDPOINTS: "invalid:port" });
-  Object.assign(terminal, { isInputNull: () => true });
   return { status: await runProgram(program, argv, terminal), stderr: terminal.stderr };
 }
 
@@ -56,7 +55,7 @@ t.test("exit code 0 means that the data arrived exactly", async () => {
         ["k", "v", data],
       ],
       [
-        ["lock", "n", "job", data],
+        ["lock", "n", "--", "job", data],
         ["job", data],
       ],
       [
@@ -86,7 +85,7 @@ t.test("options and real requests for help still work", async (t) => {
     "lock n -h",
     "put k v -qo json",
     "mput -f/a/h",
-    "lock n -q job",
+    "lock n -q -- job",
   ])
     t.match(await parse(...line.split(" ")), { status: 0, stderr: /^$/ }, line);
   t.match(await run(KVADM, "member", "add", "n4", "--help"), { status: 0 });
@@ -103,29 +102,25 @@ t.test("a job that would not run as written is refused", async (t) => {
     ["lock n job -- daily", /put -- before the command/],
     ["lock -- sh -c job", /name is missing/],
     ["elect -- job daily", /name is missing/],
-    ["lock -- n job", /^$/],
-    ["lock -- -n", /^$/],
+    ["lock -- uploader sync data", /name is missing/],
+    ["lock uploader sync data", /put -- before the command/],
+    ["elect v uploader sync", /put -- before the command/],
+    ["elect -- n", /name is missing/],
+    ["lock --until-signal -- -n", /^$/],
     ["lock --show -- n", /^$/],
     ["elect --observe -- n", /^$/],
-    ["elect -- n", /^$/],
+    ["elect n", /^$/],
     ["elect n v -- job", /^$/],
-    ["elect -- n v job", /^$/],
-    ["elect n -- -v job", /^$/],
     ["put k -- v", /^$/],
   ] as const)
     t.match(await parse(...line.split(" ")), { status: stderr.test("") ? 0 : 2, stderr }, line);
   for (const [line, stderr] of [
-    ["lock ./job", /would be the name/],
-    ["lock /bin/sh job", /would be the name/],
-    ["lock --ttl 5s -- ./job daily", /would be the name/],
-    ["elect n ./job", /would be the value/],
     ["lock n -- ", /command after -- is empty/],
-    ["lock job", /there is no command/],
     ["lock n --show -- job", /mutually exclusive/],
     ["watch k --exec ", /--exec is empty/],
     // These get as far as the invalid endpoint.
     ["lock /bin/sh -- /bin/sh", /KVD_ENDPOINTS/],
-    ["lock /locks/job job", /KVD_ENDPOINTS/],
+    ["lock /locks/job -- job", /KVD_ENDPOINTS/],
     ["lock ./job --until-signal", /KVD_ENDPOINTS/],
   ] as const)
     t.match(await run(KVCLI, ...line.split(" ")), { status: 2, stderr }, line);

@@ -30,7 +30,7 @@ interface Refused {
 }
 
 const REFUSED: readonly Refused[] = [
-  { says: /only encrypted links.*--key-file/ },
+  { says: /only encrypted links, which need a key/ },
   { says: /only unencrypted connections/, credentials: MEMBER, isResponderPlain: true },
   { says: /a different cluster key/, credentials: MEMBER, initiator: { clusterKeys: [NOTHING] } },
   {

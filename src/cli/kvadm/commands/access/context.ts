@@ -55,7 +55,7 @@ async function add(run: Run): Promise<Result> {
   if (endpoints === undefined)
     throw usageError("endpoints are required: specify them with -E HOST:PORT[,HOST:PORT...]");
   await endpointsOf({ ...run, args: args.with("endpoints", endpoints) });
-  const file = args.optionalText("key-file") ?? terminal.environment["KVD_KEY_FILE"];
+  const file = args.optionalText("key-file") ?? (terminal.environment["KVD_KEY_FILE"] || undefined);
   if (file !== undefined) readKeyFile(file);
   const context = { name, endpoints, keyFile: file && resolve(file) };
   const { current, all } = await readContexts(terminal);

@@ -4,14 +4,15 @@ import { authorName, talliesOf } from "../../../../tools/backup/restore/tallies.
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { tableText, warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
+import { timeLimited } from "../../../shared/session/time-limit.ts";
 import {
   BACKUP_POSITIONAL,
+  backupTimeOption,
   IDENTITY_OPTION,
   identitiesOf,
   readBackup,
 } from "../../../shared/syntax/backup-options.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
-import { timeOption } from "../../../shared/syntax/time-option.ts";
 
 export const backupChanges: Command = {
   usage: "changes <directory>",
@@ -28,22 +29,25 @@ export const backupChanges: Command = {
   examples: [
     ["$0 backup changes /srv/kvd-backup --prefix app/ --since 2d", "find out who deleted app/, and when"],
   ],
-  run: changes,
+  run: timeLimited(changes),
 };
 
 async function changes(run: Run): Promise<Result> {
   const { args } = run;
-  const filter = {
-    prefix: keyBoundOf(args, args.optionalText("prefix") ?? ""),
-    sinceMs: timeOption(args, "since")?.getTime() ?? 0,
-    untilMs: timeOption(args, "until")?.getTime() ?? Number.POSITIVE_INFINITY,
-  };
+  const prefix = keyBoundOf(args, args.optionalText("prefix") ?? "");
   const identities = await identitiesOf(run);
-  const { tallies, ...contents } = await readBackup(run, (listed, job) =>
-    listed.despitePruning(async (directory) => ({
-      tallies: await talliesOf({ directory, identities, job }, filter),
-      ...contentsOf(directory),
-    })),
+  const { tallies, filter, ...contents } = await readBackup(run, (listed, job) =>
+    listed.despitePruning(async (directory) => {
+      const sinceMs = (await backupTimeOption(run, "since", directory))?.getTime() ?? 0;
+      const untilMs =
+        (await backupTimeOption(run, "until", directory))?.getTime() ?? Number.POSITIVE_INFINITY;
+      const filter = { prefix, sinceMs, untilMs };
+      return {
+        filter,
+        tallies: await talliesOf({ directory, identities, job }, filter),
+        ...contentsOf(directory),
+      };
+    }),
   );
   const authors = tallies.map(({ change, count, author, firstMs, lastMs }) => {
     const [first, last] = [new Date(firstMs).toISOString(), new Date(lastMs).toISOString()];

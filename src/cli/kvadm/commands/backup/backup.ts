@@ -25,6 +25,7 @@ import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import { tableText, warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
+import { timeLimited } from "../../../shared/session/time-limit.ts";
 import {
   BACKUP_POSITIONAL,
   GENERATION_OPTION,
@@ -47,7 +48,7 @@ const listBackup: Command = {
     "No decryption key is needed. If several jobs wrote the generations, it shows which history a restore uses, and exits with code 7 if that is ambiguous.",
   positionals: BACKUP_POSITIONAL,
   examples: [["$0 backup ls /srv/kvd-backup", "exit with code 7 if a file is missing or truncated"]],
-  run: (run) => readBackup(run, (directory) => list(run, directory)),
+  run: timeLimited((run) => readBackup(run, (directory) => list(run, directory))),
 };
 
 const verifyBackup: Command = {
@@ -64,7 +65,7 @@ const verifyBackup: Command = {
     },
   },
   examples: [["$0 backup verify /srv/kvd-backup", "exit with code 7 if a file is damaged or missing"]],
-  run: (run) => readBackup(run, (directory, job) => verify(run, directory, job)),
+  run: timeLimited((run) => readBackup(run, (directory, job) => verify(run, directory, job))),
 };
 
 const restoreBackup: Command = {
@@ -91,7 +92,7 @@ const restoreBackup: Command = {
     ["$0 backup restore /srv/kvd-backup --at 14:05 --out kvd.snap", "restore the state as of 14:05"],
     ["$0 backup restore s3:bucket/kvd --identity key.txt --out kvd.snap", "restore from the off-site copy"],
   ],
-  run: restore,
+  run: timeLimited(restore),
 };
 
 /** `kvadm backup run|status|ls|changes|verify|restore|retire`. */

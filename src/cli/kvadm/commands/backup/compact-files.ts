@@ -10,7 +10,7 @@ import type { Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { print, printForPeople, printResult, tableText } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
-import { namedTimeoutOf, timeoutOf } from "../../../shared/session/session.ts";
+import { timeoutOf } from "../../../shared/session/session.ts";
 import { ProgressLine } from "../../../shared/terminal/progress-line.ts";
 import { NOW } from "./compact-history.ts";
 import { type NodeSpace, summaryOf } from "./compact-summary.ts";
@@ -135,8 +135,7 @@ async function compactNode(
   const { below, status } = await first.operator.shrink(first.address, { ...limits, keep, onStatus });
   progress.show(status);
   // A single node retains its log if there is no space for a snapshot.
-  const waitMs = namedTimeoutOf(run) ?? TIMEOUT_MS;
-  const untilMs = defragmentationOf(status).neededBytes > 0 ? 0 : (endMs ?? performance.now() + waitMs);
+  const untilMs = defragmentationOf(status).neededBytes > 0 ? 0 : (endMs ?? performance.now() + TIMEOUT_MS);
   return Promise.all(
     logs.map(async (log, index) => {
       const wanted = belows[index - 1] ?? below;

@@ -11,7 +11,7 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import type { ExitCode } from "../../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { printResult, warn } from "../../../shared/program/output.ts";
-import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { timeLimitOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { timeLimited } from "../../../shared/session/time-limit.ts";
 import { askNamedGroup } from "../../shards/group-option.ts";
 import { compactFiles } from "./compact-files.ts";
@@ -69,9 +69,8 @@ async function compact(run: Run): Promise<ExitCode> {
     throw usageError("--reset-time cannot be used with --history or --keep");
   if (run.args.flag("force") && history === undefined && !isReset)
     throw usageError("--force requires --history or --reset-time");
-  // KVD_TIMEOUT is meant for single requests, and a healthy cluster may compact for much longer.
-  const endMs =
-    run.args.optionalText("timeout") === undefined ? undefined : performance.now() + timeoutOf(run);
+  const limitMs = timeLimitOf(run);
+  const endMs = limitMs && performance.now() + limitMs;
   return withClient(run, async (client) => {
     const isAll = history === NOW && !run.args.flag("dry-run");
     const groups = await (isAll ? afterRangeDeletes(run, client, endMs) : groupsOf(run, client));

@@ -6,6 +6,7 @@ import { WholeFile } from "../../../../system/files/whole-file.ts";
 import { parseDuration } from "../../../../system/text/duration.ts";
 import { refuseUrl } from "../../../../tools/backup/format/backup-directory.ts";
 import type { Fetching, Source } from "../../../../tools/backup/snapshot/snapshot-fetch.ts";
+import { CHUNK_TIMEOUT_MS } from "../../../../tools/backup/snapshot/snapshot-fetch.ts";
 import type { Sink } from "../../../../tools/backup/snapshot/snapshot-job.ts";
 import { type Saved, saveWhole } from "../../../../tools/backup/snapshot/whole-snapshot.ts";
 import type { EtcdAccess } from "../../../../tools/migration/snapshot/etcd-access.ts";
@@ -18,7 +19,7 @@ import { runJob } from "../../../shared/program/job.ts";
 import { print } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { isEncrypted } from "../../../shared/session/cluster-access.ts";
-import { endpointsOf, namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { endpointsOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { timeLimited } from "../../../shared/session/time-limit.ts";
 import { refuseRemote } from "../../../shared/syntax/backup-options.ts";
 import { snapshotProblem } from "../../../shared/syntax/snapshot-input.ts";
@@ -79,7 +80,7 @@ async function save(run: Run): Promise<Result> {
 export async function withSource<Value>(run: Run, use: (source: Source) => Promise<Value>): Promise<Value> {
   const named = run.args.has("endpoints") ? await endpointsOf(run) : [];
   const sender = named.length === 1 ? named[0] : undefined;
-  const timeouts = { timeoutMs: timeoutOf(run), chunkTimeoutMs: namedTimeoutOf(run) };
+  const timeouts = { timeoutMs: timeoutOf(run), chunkTimeoutMs: timeoutOf(run, CHUNK_TIMEOUT_MS) };
   return withClient(run, (client) => use({ client, sender, ...timeouts }));
 }
 

@@ -32,6 +32,7 @@ import { formatBytes } from "../../../../tools/monitor/status-table.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { print, warn } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
+import { timeLimited } from "../../../shared/session/time-limit.ts";
 import { inNodeDirectory } from "../../../shared/settings/denied-file.ts";
 import { isMissing, ownLog } from "../../../shared/settings/existing-node.ts";
 import { type NewNode, NODE_OPTIONS, newNodeOf } from "../../../shared/settings/new-node.ts";
@@ -83,7 +84,7 @@ const verifySnapshot: Command = {
     ["$0 snapshot verify kvd.snap", "exit code 7 if it is damaged"],
     ["$0 snapshot verify etcd.db", "also report data that exceeds kvd's limits, with exit code 5"],
   ],
-  run: verify,
+  run: timeLimited(verify),
 };
 
 const restoreSnapshot: Command = {
@@ -119,7 +120,7 @@ const restoreSnapshot: Command = {
       "a single-node cluster, to examine the data",
     ],
   ],
-  run: restore,
+  run: timeLimited(restore),
 };
 
 /** `kvadm snapshot save|inspect|verify|restore`. */

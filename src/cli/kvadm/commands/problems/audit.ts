@@ -9,6 +9,7 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import { tableText, warn } from "../../../shared/program/output.ts";
 import type { Result, Text } from "../../../shared/program/result.ts";
 import { withClient } from "../../../shared/session/session.ts";
+import { timeLimited } from "../../../shared/session/time-limit.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../../shared/syntax/key-options.ts";
 import { timeOption } from "../../../shared/syntax/time-option.ts";
 
@@ -34,15 +35,15 @@ export const auditCommand: Command = {
     ["$0 audit --prefix app/", "show who deleted keys under app/, and when"],
     ["$0 audit --who deploy -n 10000 -o jsonl", "print a principal's entries as JSON lines"],
   ],
-  run: audit,
+  run: timeLimited(audit),
 };
 
 async function audit(run: Run): Promise<Result> {
   const { args } = run;
   const prefix = args.optionalText("prefix");
   const filter = {
-    since: timeOption(args, "since"),
-    until: timeOption(args, "until"),
+    since: await timeOption(run, "since"),
+    until: await timeOption(run, "until"),
     who: args.optionalText("who"),
     what: AUDIT_KINDS.find((kind) => kind === args.optionalText("what")),
     prefix: prefix === undefined ? undefined : keyBoundOf(args, prefix),

@@ -30,7 +30,7 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
-import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { timeLimitOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { ProgressLine } from "../../../shared/terminal/progress-line.ts";
 import { checkHistoryCommand } from "./check-history.ts";
 
@@ -87,7 +87,7 @@ interface Turns {
 function check(run: Run): Promise<Result> {
   return withClient(run, async (client) => {
     const members = await awaitMembers(client, timeoutOf(run));
-    const namedMs = namedTimeoutOf(run);
+    const namedMs = timeLimitOf(run);
     const turns: Turns = {
       client,
       skipped: new Set(),

@@ -5,7 +5,7 @@ import { memberNamed } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import type { Result } from "../../../shared/program/result.ts";
-import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { timeLimitOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { askNamedGroup, GROUP_OPTION } from "../../shards/group-option.ts";
 
 /** The default time allowed for creating, sending and installing a snapshot. */
@@ -25,7 +25,7 @@ export const refetchCommand: Command = {
 async function refetch(run: Run): Promise<Result> {
   const name = run.args.text("node");
   const timeoutMs = timeoutOf(run);
-  const endMs = performance.now() + (namedTimeoutOf(run) ?? TIMEOUT_MS);
+  const endMs = performance.now() + (timeLimitOf(run) ?? TIMEOUT_MS);
   const isDone = await withClient(run, async (client) => {
     const { operator, members } = await askNamedGroup(run, client, () => false);
     const { address } = memberNamed(members, name);

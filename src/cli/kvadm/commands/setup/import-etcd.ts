@@ -5,7 +5,7 @@ import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import { warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
-import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { timeLimitOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 
 /** Per-request timeout. A busy etcd can take several seconds to return a large page. */
 const TIMEOUT_MS = 30_000;
@@ -36,7 +36,7 @@ export const importEtcdCommand: Command = {
 };
 
 async function importEtcd(given: Run): Promise<Result> {
-  const timeoutMs = namedTimeoutOf(given) ?? TIMEOUT_MS;
+  const timeoutMs = timeLimitOf(given) ?? TIMEOUT_MS;
   const run = { ...given, args: given.args.with("timeout", `${timeoutMs}ms`) };
   const isDryRun = run.args.flag("dry-run");
   // Other commands should not pay for loading HTTP/2 and TLS.

@@ -12,7 +12,7 @@ import { print } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { localNodeOf } from "../../../shared/session/local-node.ts";
 import { openRootClient, type Root } from "../../../shared/session/root-client.ts";
-import { namedTimeoutOf, timeoutOf } from "../../../shared/session/session.ts";
+import { timeLimitOf, timeoutOf } from "../../../shared/session/session.ts";
 import { typedAddress } from "../../../shared/syntax/member-address.ts";
 
 /** The default time allowed for the peer to dial again, and for an election. */
@@ -54,7 +54,7 @@ async function trust(run: Run): Promise<Result> {
   try {
     await client.operator.trustPeer(address, key);
     print(run, { note: `kvadm: ${root.name} trusts the peer; waiting for it to rejoin\n` });
-    const rejoined = await findsLeader(client, address, namedTimeoutOf(run) ?? REJOIN_MS);
+    const rejoined = await findsLeader(client, address, timeLimitOf(run) ?? REJOIN_MS);
     return {
       kind: "peer_trusted",
       json: { node: root.name, key: toHex(key), rejoined },

@@ -18,7 +18,7 @@ import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { print, printResult, warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { isEncrypted, keyOptionsOf } from "../../../shared/session/cluster-access.ts";
-import { namedTimeoutOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { timeLimitOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { memberAddress, typedAddress } from "../../../shared/syntax/member-address.ts";
 import { memberNamed } from "../../../shared/syntax/named-member.ts";
@@ -269,7 +269,7 @@ async function add(run: Run): Promise<ExitCode> {
 async function awaitVote(run: Run, client: Client, name: string): Promise<void> {
   const progress = new ProgressLine(run.terminal, () => performance.now());
   try {
-    for await (const line of untilVoter(client, name, namedTimeoutOf(run))) progress.show(undefined, line);
+    for await (const line of untilVoter(client, name, timeLimitOf(run))) progress.show(undefined, line);
   } finally {
     progress.clear();
   }

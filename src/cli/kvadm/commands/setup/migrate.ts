@@ -14,7 +14,7 @@ import { hintedMessage } from "../../../shared/program/hints.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import { print, warn } from "../../../shared/program/output.ts";
 import type { Result, Text } from "../../../shared/program/result.ts";
-import { namedTimeoutOf } from "../../../shared/session/session.ts";
+import { timeLimitOf, timeoutOf } from "../../../shared/session/session.ts";
 import { writeSecretDirectory } from "../../secrets/secret-directory.ts";
 import { ETCD_LOGIN_OPTIONS } from "./import-etcd.ts";
 
@@ -154,7 +154,7 @@ async function plan(run: Run): Promise<Result> {
       settings: args.flag("plain-http") ? { "etcd.plain_http": "on" } : {},
     },
     port: args.integer("port", 1, 65_500) ?? DEFAULT_PORT,
-    timeoutMs: namedTimeoutOf(run) ?? ETCD_TIMEOUT_MS,
+    timeoutMs: timeoutOf(run, ETCD_TIMEOUT_MS),
   };
   const named = args.optionalPath("out");
   const report = await runJob(run, "nothing was written", (job) => planMigration(request, job));
@@ -269,7 +269,7 @@ async function onMachine<Value>(
     machine: new Machine(directory === undefined ? packagedServices() : directoryServices(directory)),
     node: args.optionalText("node"),
     etcdConfig: args.optionalPath("etcd-config"),
-    waitMsMax: namedTimeoutOf(run) ?? WAIT_MS_MAX,
+    waitMsMax: timeLimitOf(run) ?? WAIT_MS_MAX,
     login: await etcdLoginOf(run),
   };
   const consequence = "repeat the command on all machines, or run kvadm migrate abort";

@@ -18,6 +18,7 @@ import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts
 import { formatOf, jsonLine, printResult } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { timeLimited } from "../../../shared/session/time-limit.ts";
 import { canShowLive, type LiveSubject, showLive } from "../../live/live-view.ts";
 
 const WATCH_MS = 1_000;
@@ -48,7 +49,7 @@ export const netCommand: Command = {
     ["$0 net -o json", "for scripts"],
   ],
   commands: [decodeCommand],
-  run: net,
+  run: (run) => (run.args.flag("watch") ? timeLimited(net) : net)(run),
 };
 
 function net(run: Run): Promise<Result | ExitCode> {
@@ -56,7 +57,7 @@ function net(run: Run): Promise<Result | ExitCode> {
     const timeoutMs = timeoutOf(run);
     const isTable = formatOf(run, "table") === "table";
     if (run.args.flag("watch") && isTable && canShowLive(run.terminal))
-      return showLive(run.terminal, livePaths(client, timeoutMs));
+      return showLive(run.terminal, livePaths(client, timeoutMs), run.timeUp);
     const members = await pollMembers(client, timeoutMs);
     const json = { nodes: members.map(jsonNode) };
     return { kind: "net", json, text: netText(members), value: jsonLine("net", json) };

@@ -9,7 +9,7 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
-import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { timeLimitOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { conflictWith, readReservation, reserve, type StopRequest } from "../../members/stop-reservation.ts";
 
 const RETRY_MS = 500;
@@ -57,7 +57,7 @@ const no = (text: string): Answer => ({ isOk: false, text });
 async function okToStop(run: Run): Promise<Result> {
   const nodes = [...new Set(run.args.texts("nodes"))];
   const request = { nodes, reserveMs: reserveMsOf(run), timeoutMs: timeoutOf(run) };
-  const endMs = performance.now() + waitMsOf(run);
+  const endMs = performance.now() + Math.min(waitMsOf(run), timeLimitOf(run) ?? Number.POSITIVE_INFINITY);
   const ask = () => withClient(run, (client) => decide(client, request).catch(unknownState));
   let answer = await ask();
   let isWarned = false;

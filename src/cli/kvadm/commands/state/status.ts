@@ -37,6 +37,7 @@ import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts
 import { formatOf, printResult, warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { timeLimited } from "../../../shared/session/time-limit.ts";
 import { wrapped } from "../../../shared/terminal/physical-lines.ts";
 import { canShowLive, type LiveSubject, showLive } from "../../live/live-view.ts";
 import { unusedNodeFiles } from "../../members/packaged-node.ts";
@@ -68,7 +69,7 @@ export const statusCommand: Command = {
     ["$0 status -w", "live"],
     ["$0 status -q || echo down", "check that the cluster is available"],
   ],
-  run: status,
+  run: (run) => (run.args.flag("watch") ? timeLimited(status) : status)(run),
 };
 
 async function status(run: Run): Promise<ExitCode> {
@@ -80,7 +81,7 @@ async function status(run: Run): Promise<ExitCode> {
       return exitCodeOf(run, seen);
     }
     const isTable = formatOf(run, "table") === "table" && !run.args.flag("quiet");
-    if (isTable && canShowLive(run.terminal)) return showLive(run.terminal, tableOf(run, client));
+    if (isTable && canShowLive(run.terminal)) return showLive(run.terminal, tableOf(run, client), run.timeUp);
     for (;;) {
       printResult(run, resultOf(run, await look(run, client)));
       await pause(WATCH_MS);

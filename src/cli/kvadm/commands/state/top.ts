@@ -15,6 +15,7 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { formatOf, printResult } from "../../../shared/program/output.ts";
 import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { timeLimited } from "../../../shared/session/time-limit.ts";
 import { ActivityView } from "../../live/activity-view.ts";
 import { canShowLive, showLive } from "../../live/live-view.ts";
 import { LoadView, loadText } from "../../live/load-view.ts";
@@ -57,7 +58,7 @@ export const topCommand: Command = {
     ["$0 top --by principal", "live: who sends the most requests"],
     ["$0 top --by prefix --depth 2 --sort bytes -o json", "once: the prefixes with the most traffic"],
   ],
-  run: top,
+  run: timeLimited(top),
 };
 
 function top(run: Run): Promise<ExitCode> {
@@ -71,10 +72,10 @@ function top(run: Run): Promise<ExitCode> {
       periodMs,
       (members) => pollGroups(client, members),
     );
-    if (isLive(run, count)) return showLive(run.terminal, view);
+    if (isLive(run, count)) return showLive(run.terminal, view, run.timeUp);
     await view.look();
     for (let shown = 0; shown < (count ?? Number.POSITIVE_INFINITY); shown++) {
-      await pause(periodMs);
+      await pause(periodMs, run.timeUp);
       await view.look();
       printResult(run, {
         kind: "top",
@@ -115,9 +116,13 @@ function topBy(
 ): Promise<ExitCode> {
   return withClient(run, async ({ operator }) => {
     if (isLive(run, count))
-      return showLive(run.terminal, new LoadView((options) => operator.load(options), wanted, periodMs));
+      return showLive(
+        run.terminal,
+        new LoadView((options) => operator.load(options), wanted, periodMs),
+        run.timeUp,
+      );
     for (let shown = 0; shown < (count ?? 1); shown++) {
-      if (shown > 0) await pause(periodMs);
+      if (shown > 0) await pause(periodMs, run.timeUp);
       const load = await operator.load(wanted);
       const text = `${shown === 0 ? "" : "\n"}${loadText(load, wanted, columnsOf(run.terminal))}`;
       printResult(run, { kind: "load", json: loadJson(wanted.by, load), text });

@@ -12,6 +12,7 @@ import { pollMembers } from "../../../../tools/monitor/poll.ts";
 import { briefStatusTable, statusTable } from "../../../../tools/monitor/status-table.ts";
 import type { Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
+import { NO_CONTEXT } from "../../../shared/session/cluster-access.ts";
 import { physicalLines } from "../../../shared/terminal/physical-lines.ts";
 
 const REFRESH_MS = 1_000;
@@ -50,6 +51,8 @@ function greeting(cluster: DevCluster, pathOf: (program: string) => string): str
   const variables = [
     `KVD_ENDPOINTS=${cluster.endpoints().join(",")}`,
     `KVD_URL=${cluster.urls()[0]}`,
+    "KVD_KEY_FILE=",
+    `KVD_CONTEXT='${NO_CONTEXT}'`,
     ...etcdctlVariables(cluster),
   ];
   return `

@@ -13,6 +13,7 @@ import { quoteForShell } from "../../../shared/program/error-report.ts";
 import { EXIT_CODES, type ExitCode } from "../../../shared/program/exit-codes.ts";
 import { formatOf, print, tableText } from "../../../shared/program/output.ts";
 import type { Json, Result } from "../../../shared/program/result.ts";
+import { NO_CONTEXT } from "../../../shared/session/cluster-access.ts";
 import { etcdctlVariables, runDemo } from "./demo.ts";
 
 const SEED_MAX = 2 ** 32 - 1;
@@ -172,7 +173,9 @@ async function up(run: Run): Promise<Result> {
     text: [
       `export KVD_ENDPOINTS=${quoteForShell(cluster.endpoints().join(","))}\n`,
       `export KVD_URL=${url}\n`,
-      cluster.keyFile === undefined ? "" : `export KVD_KEY_FILE=${quoteForShell(cluster.keyFile)}\n`,
+      // These replace whatever selected another cluster before.
+      `export KVD_KEY_FILE=${quoteForShell(cluster.keyFile ?? "")}\n`,
+      `export KVD_CONTEXT=${quoteForShell(NO_CONTEXT)}\n`,
       ...etcdctlVariables(cluster).map((variable) => `export ${quoteForShell(variable)}\n`),
       { note: `# the console: ${url}/\n` },
     ],

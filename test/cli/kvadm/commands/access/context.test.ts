@@ -134,6 +134,14 @@ t.test("a misspelled variable is refused, but not those of units, jobs and Kuber
   await t.resolves(access({}, Object.fromEntries(others.split(" ").map((name) => [`KVD_${name}`, "x"]))));
 });
 
+t.test("a similar variable counts only if the setting is missing, and it is a near miss", async (t) => {
+  await t.resolves(access({ endpoints: "f" }, { KVD_ENDPOINT: "x", KVD_CONTXT: "x" }));
+  await t.resolves(access({ "key-file": "k" }, { KVD_KEYFILE: "x" }));
+  await t.resolves(access({}, { KVD_TIMEOUT: "1s", KVD_TIME_OUT: "x" }));
+  for (const name of ["ENDPOINTS_DEV", "OLD_ENDPOINTS", "KEY_FILE_EU", "CONTEXT_1", "TIMEOUT_MS"])
+    await t.resolves(access({}, { [`KVD_${name}`]: "x" }), name);
+});
+
 t.test("commands are refused after the selected context is removed", async (t) => {
   t.match(await context("rm", "prod"), { status: 0, stdout: /next: kvadm context use/ });
   for (const environment of [{}, OTHER])
