@@ -105,6 +105,12 @@ const RULES = {
   "held-placement": CLUSTER_0_13,
   /** A gateway reports an etcd lock only as the last writer of its key, so a canceled call may remove a key that it rewrote. */
   "confirmed-etcd-locks": CLUSTER_0_13,
+  /** A shard group keeps its side log from its start, because a running backup learns of the group only later. */
+  "early-side-logs": CLUSTER_0_14,
+  /** In a shard group, a TTL counts from the latest time that the root group's clock can have shown. */
+  "bounded-ttl-start": CLUSTER_0_14,
+  /** A range delete that follows a preview or a count refuses keys that were created since. */
+  "guarded-range-deletes": CLUSTER_0_14,
 } as const satisfies Record<string, ClusterVersion>;
 
 export type Rule = keyof typeof RULES;

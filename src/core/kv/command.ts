@@ -53,6 +53,8 @@ export interface Batch {
   readonly wallMs: number;
   /** The ballot under which the batch was stamped. A batch recovered after a later leader's does not move time. */
   readonly stampBallot: Ballot;
+  /** In a shard group, how far `stampMs` may be behind the root group's clock. A TTL counts from that much later. */
+  readonly lagMs?: number;
   readonly commands: readonly Command[];
   /** See `bindings.ts`. Absent in a batch without commands, and in one from a leader before 0.3.0. */
   readonly bindings?: Uint8Array;

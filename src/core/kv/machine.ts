@@ -428,10 +428,10 @@ export class Machine {
    * The root group's next leader continues from `timeMs`. That of a shard group takes its time from the root group, so a
    * TTL that counted from before an ignored timestamp would end early.
    */
-  #ttlStartMs({ stampMs }: Batch): number {
+  #ttlStartMs({ stampMs, lagMs = 0 }: Batch): number {
     const isBorrowed =
       this.ownedShards.group !== ROOT_GROUP && hasRule(this.#clusterVersion, "ttl-from-stamp");
-    return isBorrowed ? Math.max(this.#timeMs, stampMs) : this.#timeMs;
+    return isBorrowed ? Math.max(this.#timeMs, stampMs + lagMs) : this.#timeMs;
   }
 
   /** The revision itself is not compacted, so that clients can watch from it. */

@@ -151,6 +151,8 @@ export type ReplyBody =
       readonly kind: "pong";
       readonly vote?: ReadVote;
       readonly prefix?: Uint8Array;
+      /** The cluster time, from the root group's leader to a member. */
+      readonly timeMs?: number;
       /** The node is still processing this link's requests starting at this id, so the client should not resend them. */
       readonly heldFrom?: number;
       /** Estimated queueing delay for requests on this link. The node sends it unsolicited. */

@@ -201,6 +201,7 @@ export class Ledger {
     const { effects, outcomes } = replica.apply(batch);
     this.logOf(machine.ownedShards.group).add(effects);
     const { timeMs } = machine;
+    const ttlStartMs = batch.lagMs === undefined ? timeMs : Math.max(timeMs, batch.stampMs + batch.lagMs);
     const room = batch.commands.reduce(
       (keys, { operation }) => keys - changedKeysMax(operation),
       SLOT_KEYS_MAX,
@@ -245,7 +246,7 @@ export class Ledger {
         keysOfOperation(command.operation).some(({ start }) => equalBytes(start, key)),
       );
       const [before, wallMs] = [revision, nextWallMs()];
-      this.#execute(command, outcome, { revision, timeMs, wallMs, events });
+      this.#execute(command, outcome, { revision, timeMs, ttlStartMs, wallMs, events });
       if (outcome.kind === "result") revision = outcome.result.revision;
       const begun = machine.clearings.find((one) => one.revision === revision);
       if (begun !== undefined && revision > before) this.reference.onClearing(begun, wallMs);

@@ -38,6 +38,8 @@ export function inEffect(version: Version): Version {
 export interface GroupTime {
   readonly revision: number;
   readonly timeMs: number;
+  /** When a new TTL starts, if that is later than `timeMs`. */
+  readonly ttlStartMs?: number;
   /** The wall-clock timestamp assigned to the change. */
   readonly wallMs?: number | undefined;
   readonly isExpiry?: true;
@@ -132,6 +134,7 @@ export class Reference {
     const { revision, timeMs } = at;
     const before = new ReferenceStore(this.#stores.get(family), revision);
     before.timeMs = timeMs;
+    before.ttlDelayMs = (at.ttlStartMs ?? timeMs) - timeMs;
     const { store, outcome } = perform(before, operation);
     this.#stores.set(family, store);
     for (const key of store.touchedKeys) {

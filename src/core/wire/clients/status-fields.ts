@@ -64,10 +64,16 @@ export function readPing(reader: protobuf.Reader): Request {
 
 export function pongBody(
   head: ReplyHead,
-  { vote, prefix, heldFrom, waitMs }: AnswerOf<"pong">,
+  { vote, prefix, heldFrom, waitMs, timeMs }: AnswerOf<"pong">,
 ): kvd.PongReply.$Properties {
   if (vote === undefined)
-    return { ...head, prefix: prefix ?? null, heldFrom: heldFrom ?? null, waitMs: waitMs ?? null };
+    return {
+      ...head,
+      prefix: prefix ?? null,
+      heldFrom: heldFrom ?? null,
+      waitMs: waitMs ?? null,
+      timeMs: timeMs ?? null,
+    };
   const { id, applied, revision, servedBy, leader } = head;
   const { ballot, epoch, index = 0 } = vote;
   return { id, applied, revision, servedBy, leader, ballot, epoch, index };
@@ -80,6 +86,7 @@ export function pongField(body: kvd.PongReply): AnswerOf<"pong"> {
       ...(body.prefix.length > 0 && { prefix: bytesField(body.prefix) }),
       ...(body.heldFrom !== 0 && { heldFrom: countField(body.heldFrom, "id") }),
       ...(body.waitMs !== 0 && { waitMs: countField(body.waitMs, "wait") }),
+      ...(body.timeMs !== 0 && { timeMs: countField(body.timeMs, "time") }),
     };
   const ballot = usedBallotField(body.ballot, "ballot");
   const index = body.index === 0 ? undefined : slotField(body.index, "index");

@@ -40,13 +40,14 @@ function decodeAnyCommand(bytes: Uint8Array): Command | string {
 
 /** Encodes a slot value: cluster and wall-clock timestamps in ms, and the client-encoded commands. */
 export function encodeBatch(
-  { stampMs, wallMs, stampBallot, bindings, clusterVersion, sources = [] }: Omit<Batch, "commands">,
+  { stampMs, wallMs, stampBallot, lagMs, bindings, clusterVersion, sources = [] }: Omit<Batch, "commands">,
   commands: readonly Uint8Array[],
 ): Uint8Array {
   const body = {
     stampMs,
     wallMs,
     stampBallot,
+    lagMs: lagMs ?? null,
     bindings: bindings ?? null,
     clusterVersion: clusterVersion ?? null,
   };
@@ -69,6 +70,7 @@ function readBatch(reader: protobuf.Reader): Batch {
     stampMs: countField(body.stampMs, "stamp"),
     wallMs: amountField(body.wallMs, "wall time"),
     stampBallot: ballotField(body.stampBallot, "ballot of the stamp"),
+    ...(body.lagMs !== 0 && { lagMs: countField(body.lagMs, "lag") }),
     commands: body.commands.map(commandField),
     ...(body.bindings.length > 0 && { bindings: body.bindings }),
     ...(hasRule(body.clusterVersion, "stored-version") && {

@@ -318,7 +318,7 @@ function touch(store: ReferenceStore, { key, ttlMs }: OperationOf<"touch">): Res
   if (end?.kind === "lease") throw new Refused("bad_value");
   const isOver = end !== undefined && end.expiresMs <= store.timeMs;
   const touched = store.records.has(text) && !isOver;
-  if (touched) store.setEnd(text, { kind: "ttl", expiresMs: store.timeMs + ttlMs });
+  if (touched) store.setEnd(text, endAfter(store, ttlMs));
   return { kind: "touch", revision: store.revision, touched };
 }
 
@@ -393,9 +393,9 @@ function endOf(store: ReferenceStore, key: Uint8Array, lifetime: Lifetime | unde
   if (lifetime === undefined) return undefined;
   if (lifetime.kind === "kept") {
     if (store.get(key) !== undefined) return store.ends.get(keyText(key));
-    return lifetime.newTtlMs === 0 ? undefined : { kind: "ttl", expiresMs: store.timeMs + lifetime.newTtlMs };
+    return lifetime.newTtlMs === 0 ? undefined : endAfter(store, lifetime.newTtlMs);
   }
-  if (lifetime.kind === "ttl") return { kind: "ttl", expiresMs: store.timeMs + lifetime.ttlMs };
+  if (lifetime.kind === "ttl") return endAfter(store, lifetime.ttlMs);
   aliveLease(store, lifetime.leaseId);
   if (detachedLease(store, key) === lifetime.leaseId) throw new Refused("fenced");
   return { kind: "lease", leaseId: lifetime.leaseId };
@@ -454,4 +454,8 @@ function isRelated(left: number, relation: Relation, right: number): boolean {
   if (relation === "=") return left === right;
   if (relation === "!=") return left !== right;
   return relation === "<" ? left < right : left > right;
+}
+
+function endAfter({ timeMs, ttlDelayMs }: ReferenceStore, ttlMs: number) {
+  return { kind: "ttl", expiresMs: timeMs + ttlDelayMs + ttlMs } as const;
 }

@@ -46,6 +46,8 @@ export class ReferenceStore {
   #revision: number;
   /** Cluster time, ms. */
   timeMs: number;
+  /** How much later than `timeMs` the TTL of a key starts. */
+  ttlDelayMs: number;
   /** The highest ballot on any batch so far. */
   stampBallot: number;
   /** The highest lease id assigned by the store. */
@@ -68,6 +70,7 @@ export class ReferenceStore {
     this.#revision = revision;
     this.#revisionBefore = revision;
     this.timeMs = from?.timeMs ?? 0;
+    this.ttlDelayMs = from?.ttlDelayMs ?? 0;
     this.stampBallot = from?.stampBallot ?? 0;
     this.lastLeaseId = from?.lastLeaseId ?? 0;
     this.clusterVersion = from?.clusterVersion ?? CLUSTER_0_2;

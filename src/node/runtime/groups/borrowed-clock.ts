@@ -2,11 +2,13 @@ import type { Ballot } from "../../../core/base/ids.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import type { ClusterClock, GroupClock, Stamp } from "../replica/cluster-clock.ts";
 import type { Queries } from "./queries.ts";
+import type { RootTimeBound } from "./root-time-bound.ts";
 
 /** The root group's clock at this node, and its reads. */
 export interface RootTime {
   readonly time: ClusterClock;
   readonly reads: Pick<Queries, "ageMs">;
+  readonly bound: Pick<RootTimeBound, "lagMs">;
   /** When this node last followed that clock as well as any node could. Kept for all groups, because quiescent ones have no ticks. */
   readonly followed: { readonly atMs: number };
 }
@@ -25,11 +27,13 @@ export class BorrowedClock implements GroupClock {
   readonly #home: ClusterClock;
   readonly #clock: Clock;
   readonly #rootReads: Pick<Queries, "ageMs">;
+  readonly #bound: RootTime["bound"];
   readonly #followed: RootTime["followed"];
   #ballot: Ballot | undefined;
   #unconfirmedSinceMs: number | undefined;
 
-  constructor({ time, reads, followed }: RootTime, clock: Clock) {
+  constructor({ time, reads, bound, followed }: RootTime, clock: Clock) {
+    this.#bound = bound;
     this.#followed = followed;
     this.#home = time;
     this.#rootReads = reads;
@@ -51,7 +55,11 @@ export class BorrowedClock implements GroupClock {
   /** Whether this node can serve as the leader. One that cannot gives way after a while. */
   get canStamp(): boolean {
     return (
-      this.isLeading && this.#home.isCurrent && this.#home.isLogged && this.unconfirmedSinceMs === undefined
+      this.isLeading &&
+      this.#home.isCurrent &&
+      this.#home.isLogged &&
+      this.#bound.lagMs !== undefined &&
+      this.unconfirmedSinceMs === undefined
     );
   }
 
@@ -90,6 +98,8 @@ export class BorrowedClock implements GroupClock {
 
   stamp(): Stamp | undefined {
     if (this.#ballot === undefined) return undefined;
-    return { stampMs: this.timeMs, wallMs: this.#clock.wallMs(), stampBallot: this.#ballot };
+    const stamp = { stampMs: this.timeMs, wallMs: this.#clock.wallMs(), stampBallot: this.#ballot };
+    const { lagMs } = this.#bound;
+    return lagMs ? { ...stamp, lagMs } : stamp;
   }
 }

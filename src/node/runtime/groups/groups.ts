@@ -24,6 +24,7 @@ import { Defragmenter } from "./defragmenter.ts";
 import type { Group } from "./group.ts";
 import type { GroupHost } from "./group-context.ts";
 import { HostedGroup } from "./hosted-group.ts";
+import { RootTimeBound } from "./root-time-bound.ts";
 
 /** All groups other than the root group tick together, once for each heartbeat, so that their heartbeats share packets. */
 const GROUP_TICK_MS = HEARTBEAT_MS + 2;
@@ -48,6 +49,7 @@ export const ROOT_GROUP_UNAVAILABLE = failure(
 export class Groups {
   readonly home: Group;
   readonly defragmenter: Defragmenter;
+  readonly timeBound: RootTimeBound;
   readonly #time: ClusterClock;
   readonly #context: GroupHost;
   readonly #chosenAtStart: Slot;
@@ -81,6 +83,7 @@ export class Groups {
     this.home = home;
     this.defragmenter = new Defragmenter(context, this);
     this.#time = time;
+    this.timeBound = new RootTimeBound(time, home, context.clock);
     this.#context = context;
     this.#commands = new OwnRequests(context.random);
     this.#followedRoot = { atMs: context.clock.nowMs() };
@@ -249,7 +252,11 @@ export class Groups {
     }
     if (this.map.groups.length > 0) this.#confirmHome(nowMs);
     // If only a read proves that the copy is current, no node has a newer stamp.
-    if (this.#hosted.size === 0 || (this.isCurrent && this.#time.isLogged)) this.#followedRoot.atMs = nowMs;
+    if (
+      this.#hosted.size === 0 ||
+      (this.isCurrent && this.#time.isLogged && this.timeBound.lagMs !== undefined)
+    )
+      this.#followedRoot.atMs = nowMs;
     if (this.#hosted.size === 0 || nowMs - this.#tickedMs < GROUP_TICK_MS) return;
     this.#tickedMs = nowMs;
     this.#spreadLeaders();
@@ -388,6 +395,7 @@ export class Groups {
       new HostedGroup(this.#context, id, {
         time: this.#time,
         reads: this.home.queries,
+        bound: this.timeBound,
         followed: this.#followedRoot,
       }),
     );

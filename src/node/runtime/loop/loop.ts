@@ -256,6 +256,7 @@ export class Loop {
     this.#groups.tick(nowMs);
     router.tick();
     this.#context.auditNotes.send(router);
+    if (this.#groups.map.groups.length > 0) this.#groups.timeBound.renew(router);
     this.change(members.upkeep.tick());
     if (group.mayUseFiles) principalsCopy.tick();
     if (this.#iterations.isDraining) this.#send();

@@ -6,7 +6,7 @@ import type { Batch } from "../../../core/kv/command.ts";
 import type { State } from "../state/state.ts";
 
 /** The timestamps and ballot that a leader attaches to a batch. */
-export type Stamp = Pick<Batch, "stampMs" | "wallMs" | "stampBallot">;
+export type Stamp = Pick<Batch, "stampMs" | "wallMs" | "stampBallot" | "lagMs">;
 
 /** A group's cluster time, as seen by this node. */
 export type GroupClock = Pick<
@@ -76,7 +76,12 @@ export class ClusterClock {
    * so it may be far ahead of a clock that left no trace there.
    */
   get isLogged(): boolean {
-    return (this.#leading ?? this.#heard).ballot === this.#state.machine.stampBallot;
+    return this.ballot === this.#state.machine.stampBallot;
+  }
+
+  /** The ballot of the clock that this node follows. */
+  get ballot(): Ballot {
+    return (this.#leading ?? this.#heard).ballot;
   }
 
   get canStamp(): boolean {

@@ -378,7 +378,7 @@ export class Router {
 
   #pong(
     { link }: Origin,
-    { wantsVote }: Extract<Request, { kind: "ping" }>,
+    { id, wantsVote }: Extract<Request, { kind: "ping" }>,
     rights: Rights | undefined,
   ): ReplyBody {
     // A read vote says that this node has promised nothing higher, which an old copy cannot know.
@@ -386,8 +386,11 @@ export class Router {
     const vote = isGiven && this.#readVotes.askedAt(link, this.#context.clock.nowMs());
     if (vote) return { kind: "pong", vote };
     const heldFrom = this.admission.heldFrom(link);
+    const { time, consensus } = this.#groups.home;
+    const timeMs = id !== 0 && this.#context.rights.isMember(link) && time.toldMs(consensus.view.ballot);
     return {
       kind: "pong",
+      ...(timeMs && { timeMs }),
       // Clients assume that the prefix covers all they may read, so an export would miss keys under other grants.
       ...(rights?.prefix.length && !rights.grants && { prefix: rights.prefix }),
       ...(heldFrom && { heldFrom }),

@@ -290,11 +290,13 @@ export class Writes {
       commands.push(command);
       encoded.push(bytes);
     }
-    const { stampMs, wallMs, stampBallot } = stamp;
+    const { stampMs, wallMs, stampBallot, lagMs } = stamp;
+    const startsTtl = lagMs !== undefined && commands.some(({ operation }) => addsExpiries(operation));
     const batch = {
       stampMs,
       wallMs,
       stampBallot,
+      ...(startsTtl && { lagMs }),
       commands,
       ...this.#bindingsOf(admitted),
       ...raisedVersion(this.#context, commands),

@@ -14,7 +14,7 @@ t.test(
     const machine = { timeMs: 5000, stampBallot: old };
     const reads = { ageMs: 1 };
     const root = new ClusterClock(clock, { machine } as never);
-    const time = new BorrowedClock({ time: root, reads, followed: { atMs: 0 } }, clock);
+    const time = new BorrowedClock({ time: root, reads, bound: { lagMs: 0 }, followed: { atMs: 0 } }, clock);
     root.hear(5000, old);
     time.lead(old);
     t.notOk(time.canStamp, "the last read is older than its leadership");
@@ -62,4 +62,24 @@ t.test("a sharded key keeps its TTL when a frozen leader of the root group retur
   await ended(client.put("p/other", "", { timeoutMs: 20_000 }));
   const { timeLeftMs = 0 } = await ended(client.get("p/session"));
   t.ok(scheduler.nowMs - sentMs + timeLeftMs >= 99_000, `${timeLeftMs} ms are left`);
+});
+
+t.test("a sharded key does not expire early if the root group's heartbeats are delayed", async (t) => {
+  const { cluster, client, ended, leader } = virtualCluster(3);
+  const { members, network, scheduler } = cluster;
+  await ended(client.shards.spread("p/", 3));
+  await awaitMoves(cluster);
+  const keys = Array.from({ length: 12 }, (_, tag) => `p/${tag}`);
+  await ended(Promise.all(keys.map((key) => client.put(key, ""))));
+  await cluster.runFor(30_000);
+  for (const other of members) network.slowDown(leader().name, other.name, 100);
+  for (let round = 0; round < 10; round++) await ended(client.put("busy", ""));
+  const sentMs = scheduler.nowMs;
+  await ended(Promise.all(keys.map((key) => client.put(key, "", { ttlMs: 3_000 }))));
+  network.heal();
+  const watch = client.watch({ prefix: "p/" });
+  await ended(watch[Symbol.asyncIterator]().next());
+  watch.close();
+  const livedMs = scheduler.nowMs - sentMs;
+  t.ok(livedMs >= 2_990 && livedMs < 3_500, `the first key lived for ${livedMs} ms`);
 });
