@@ -530,7 +530,8 @@ export class Machine {
     for (const row of unversioned) rows.push(row);
     for (const row of this.#expiries.takeNotableRows()) unversioned.push(row);
     const end = { revision: this.#revision, wallMs: this.#wallMs, timeMs: Math.floor(this.#timeMs) };
-    for (const row of this.#sideLog.closeSlot(unversioned, end, this.#compacted)) rows.push(row);
+    const isEarly = this.ownedShards.group !== ROOT_GROUP && hasRule(this.#clusterVersion, "early-side-logs");
+    for (const row of this.#sideLog.closeSlot(unversioned, end, this.#compacted, isEarly)) rows.push(row);
     const authors = this.#authors.encoded;
     const meta: MachineMeta = {
       revision: this.#revision,

@@ -75,7 +75,7 @@ const PAGE_BYTES = 128 * 1024;
 
 /**
  * The recent changes that take no revision, so that a watch does not show them: those of leases, TTLs, principals and
- * the audit trail. Backups read it. It stays empty until the first backup sets a mark, and is compacted with the history.
+ * the audit trail. Backups read it. In the root group it stays empty until the first backup sets a mark. It is compacted with the history.
  */
 export class SideLog {
   readonly holds: BackupHolds;
@@ -133,9 +133,14 @@ export class SideLog {
     this.#rows.push(backupsRow(watched, untilMs));
   }
 
-  /** Records what a slot has changed, and returns the log's own changed rows. */
-  closeSlot(changed: readonly UnversionedRow[], end: SlotEnd, compacted: number): readonly SideRow[] {
-    if (this.#newest > 0) for (const row of changed) this.#add({ ...end, change: changeOf(row) });
+  /** Records what a slot has changed, and returns the log's own changed rows. With `isOn`, it does not wait for a first mark. */
+  closeSlot(
+    changed: readonly UnversionedRow[],
+    end: SlotEnd,
+    compacted: number,
+    isOn = false,
+  ): readonly SideRow[] {
+    if (isOn || this.#newest > 0) for (const row of changed) this.#add({ ...end, change: changeOf(row) });
     if (this.#isMarkDue) this.#add({ ...end, change: { kind: "mark" } });
     this.#isMarkDue = false;
     this.#trim(compacted);

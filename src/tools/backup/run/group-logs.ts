@@ -5,9 +5,9 @@ import type { GroupLogs } from "../format/backup-record.ts";
 import { type Feed, HistoryGap } from "./change-feed.ts";
 import { copySideLog, isQuiet, presentSidePosition, type Reader, sidePageAt } from "./side-feed.ts";
 
-// A touch under a sharded prefix is only in the side log of the key's group. That log begins with a backup's first
-// mark, and ends with the group. So a backup follows the groups that existed at its full backup. If a group is added or
-// removed, or has discarded entries, a full backup is needed to capture all TTLs. The other groups are followed meanwhile.
+// A touch under a sharded prefix is only in the side log of the key's group, which ends with the group. A backup follows a new
+// group from its first entry. That may be incomplete: a group may have discarded entries, and before 0.14.0 its log began only with a
+// backup's first mark. So a full backup follows whenever a group is added or removed, or has a gap.
 
 /** The `next` of logs that lack a group. No map has it. */
 const INCOMPLETE = 0;
@@ -39,19 +39,30 @@ export async function areGroupsQuiet(logs: GroupLogs, map: ShardMap, reader: Rea
       : undefined;
     if (page === undefined || !isQuiet(page)) return false;
   }
-  return logs.next === map.nextGroup || !followsAllGroups(logs);
+  return unfollowed(logs, map).length === 0 && (logs.next === map.nextGroup || !followsAllGroups(logs));
 }
 
 /** Writes the new entries of every group that still has them. */
-export async function copyGroupLogs(logs: GroupLogs, map: ShardMap, feed: Feed & Reader): Promise<GroupLogs> {
+export async function copyGroupLogs(
+  logs: GroupLogs = { next: INCOMPLETE, at: {} },
+  map: ShardMap,
+  feed: Feed & Reader,
+): Promise<GroupLogs> {
   const at: Record<string, string> = {};
   let isWhole = logs.next === map.nextGroup;
-  for (const [group, from] of positionsIn(logs)) {
+  const added = unfollowed(logs, map).map((group) => [group, undefined] as const);
+  for (const [group, from] of [...positionsIn(logs), ...added]) {
     const to = isLiving(group, map) ? await unlessGone(copySideLog(from, { ...feed, group })) : undefined;
     if (to === undefined) isWhole = false;
     else at[group] = to;
   }
   return { next: isWhole ? logs.next : INCOMPLETE, at };
+}
+
+/** The groups that have had keys, and no position yet. */
+function unfollowed({ at }: GroupLogs, map: ShardMap): readonly GroupId[] {
+  const used = new Set(map.past.map(({ to }) => to));
+  return [...used].filter((group) => isLiving(group, map) && at[group] === undefined);
 }
 
 function positionsIn({ at }: GroupLogs): (readonly [GroupId, string])[] {

@@ -66,7 +66,7 @@ export async function addIncrementalBackup(
       onSideEntry: times.onSideEntry,
     };
     const { to, count } = await copyChanges(last.to, target, feed);
-    const logs = last.group_logs && poll.map && (await copyGroupLogs(last.group_logs, poll.map, feed));
+    const logs = poll.map && (await copyGroupLogs(last.group_logs, poll.map, feed));
     const side = last.side && { from: last.side.to, to: await copySideLog(last.side.to, feed) };
     const record = {
       ...facts,

@@ -68,22 +68,32 @@ export function isQuiet({ first, newest, entries }: SidePage): boolean {
 }
 
 /**
- * Sets a mark, writes the entries from a position up to that mark at least, and returns where they end. Call it after
+ * Sets a mark, writes the entries from a position, or else from the very first, up to that mark at least, and returns where they end. Call it after
  * the keys are copied: a cluster that has the returned entry then has all those changes too.
  */
-export async function copySideLog(from: string, feed: SideFeed): Promise<string> {
+export async function copySideLog(from: string | undefined, feed: SideFeed): Promise<string> {
   const { write, corrected, onSideEntry } = feed;
   await markSideLog(feed);
-  let page = await sidePageAt(from, feed);
-  for (const { newest } = page; ; page = await sidePageAt(endOf(page), feed)) {
+  let page = await (from === undefined ? firstPage(feed) : sidePageAt(from, feed));
+  for (
+    let known = from === undefined ? 0 : 1, { newest } = page;
+    ;
+    known = 1, page = await sidePageAt(endOf(page), feed)
+  ) {
     const side = page.entries
-      .slice(1)
+      .slice(known)
       .filter(({ change }) => change.kind !== "mark")
       .map((entry) => ({ ...entry, wallMs: corrected(entry.wallMs, placeOf(entry)) }));
     for (const entry of side) onSideEntry?.(entry);
     if (side.length > 0) await write(encodeBlock({ changes: [], side }));
     if (page.first + page.entries.length > newest) return endOf(page);
   }
+}
+
+async function firstPage(reader: Reader): Promise<SidePage> {
+  const page = await operatorOf(reader).sideLog(1, { signal: reader.job.signal });
+  if (page.entries.length === 0) throw new HistoryGap("the group's history no longer has its first changes");
+  return page;
 }
 
 function endOf({ first, entries }: SidePage): string {

@@ -69,9 +69,13 @@ t.test(
     await spread("s/", 2);
     await ended(Promise.all(keys.map((key) => client.put(key, "new"))));
     await touch(1);
+    await cluster.runFor(100);
+    const touchedMs = node(1).host.wallMs();
+    await cluster.runFor(100);
     for (const { id } of (await ended(client.shards.view())).map.groups)
       await ended(client.shards.operator(id).compact(revisionIn(await ended(client.revisions()), id)));
     t.has((await backUp(1)).full, { after_gap: false }, "a new group keeps its history for the backup");
+    await check(1, touchedMs);
     await touch(2);
     const { full, last } = await backUp(2);
     t.equal(full, undefined, "a touch alone is saved as a change");
