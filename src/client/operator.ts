@@ -226,6 +226,11 @@ export class Operator {
     await this.#changeKeys(address, ownCopy({ kind: "trust-peer", key } as const), options);
   }
 
+  /** Internal: makes an unencrypted node refuse new users until it has its keys. `admin` is the result of `sealedAdmin`. */
+  async sealUsers(address: Address, admin: Uint8Array, options: RequestOptions = {}): Promise<void> {
+    await this.#changeKeys(address, ownCopy({ kind: "seal-users", key: admin } as const), options);
+  }
+
   /** Returns a node's TLS certificate and its CA certificate as PEM. Empty if the node has none. */
   certificates(address: Address, options: RequestOptions = {}): Promise<string> {
     return this.installCertificate(address, "", options);

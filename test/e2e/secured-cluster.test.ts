@@ -35,6 +35,20 @@ t.test(
       );
     await runProgram("kvadm", ["key", "revoke", "admin", ...where]);
     t.match(await again(), { stdout: /"changed":true/ }, "as after a run that wrote only the files");
+    const refuse = async (when: string) => {
+      for (const line of ["create --id late --role admin", "rotate admin", "update admin --role read-only"]) {
+        const refused = await runProgram("kvadm", ["key", ...line.split(" "), ...where, "--timeout", "60s"]);
+        t.match(
+          refused,
+          { status: 5, stderr: /between kvadm cluster secure and the restart/ },
+          `${line} ${when}`,
+        );
+      }
+    };
+    await refuse("at once");
+    await cluster.down();
+    for (const { id } of cluster.list()) cluster.start(id);
+    await refuse("after a restart without keys");
     const add = (id: string, to: string) =>
       runProgram("kvd", ["init", join(secrets, `${id}.node`), "--data-dir", join(dir, to), "--add-keys"]);
     t.match(await add("n1", "n1"), { status: 8 }, "not while it runs");
@@ -48,6 +62,8 @@ t.test(
     t.match((await client.get("colour")).record, { version: 1 });
     t.match(await client.put("colour", "red"), { version: 2 });
     client.close();
+    const asAdmin = [...where, "--key-file", join(secrets, "admin.key"), "--timeout", "60s"];
+    t.match(await runProgram("kvadm", ["key", "create", "--id", "app", ...asAdmin]), { status: 0 });
     t.match(await again(), { status: 0, stdout: /"changed":false/ });
     t.match(await runProgram("kvcli", [...where, "--timeout", "20s", "get", "colour"]), { status: 5 });
   },
@@ -80,7 +96,7 @@ t.test(
     await until("it is ready", async () => (await statusOf(`http://127.0.0.1:${httpPort}/readyz`)) === 200);
 
     t.match(await asRoot("kvcli", "put a 1"), { status: 0 });
-    t.match(await asRoot("kvcli", `get a -E 127.0.0.1:${port}`), { status: 5, stderr: /kvadm key create/ });
+    t.match(await asRoot("kvcli", `get a -E 127.0.0.1:${port}`), { status: 5, stderr: /omit --endpoints/ });
     t.equal(await statusOf(`http://127.0.0.1:${httpPort}/v1/kv/a`), 401);
     const members = (headers = {}) =>
       statusOf(`http://127.0.0.1:${etcdPort}/v3/cluster/member/list`, {

@@ -1,3 +1,4 @@
+import { rm } from "node:fs/promises";
 import { resolve } from "node:path";
 import { EMPTY_BYTES, equalBytes, toHex } from "../../core/base/bytes.ts";
 import { ProgramError, usageError } from "../../core/base/program-error.ts";
@@ -18,7 +19,7 @@ import {
   secretsPath,
   writeMovedMembers,
 } from "../../node/storage/directory/text-files.ts";
-import { CERTIFICATE_FILE, SECRETS_FILE } from "../../node/storage/format/schema.ts";
+import { CERTIFICATE_FILE, SECRETS_FILE, USER_SEAL_FILE } from "../../node/storage/format/schema.ts";
 import { withRealPaths } from "../../system/files/owner.ts";
 import type { Command, Run } from "../shared/program/command.ts";
 import { printResult } from "../shared/program/output.ts";
@@ -187,6 +188,7 @@ async function writeKeys(run: Run, node: NewNode, keys: NodeKeys): Promise<Resul
   }
   await takeAddress(node, log.membership);
   await replaceOffline(resolve(directory), filesOf(node, keys));
+  await rm(resolve(directory, USER_SEAL_FILE), { force: true });
   return resultOf(node, "keys_added", `node ${name} has keys, and will use encryption after its next start`);
 }
 

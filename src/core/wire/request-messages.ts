@@ -251,7 +251,9 @@ export interface ChangeKeysRequest {
     /** Installs a TLS key with its certificates, as PEM. An empty string only queries the current ones. */
     | { readonly kind: "certificate"; readonly text: string }
     /** Approves the unknown peer that has this public key. */
-    | { readonly kind: "trust-peer"; readonly key: Uint8Array };
+    | { readonly kind: "trust-peer"; readonly key: Uint8Array }
+    /** Makes an unencrypted node refuse new users until it has its keys, except the one that this hash identifies. */
+    | { readonly kind: "seal-users"; readonly key: Uint8Array };
 }
 
 /** Requests at most `limit` slots of the node's log. */

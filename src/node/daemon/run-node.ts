@@ -80,6 +80,7 @@ import { processReporter } from "./process-report.ts";
 import { ServiceReport } from "./service-report.ts";
 import { listenerPorts, sharedSettings } from "./shared-settings.ts";
 import { openStateThread } from "./state-thread.ts";
+import { userSealFile } from "./user-seal-file.ts";
 
 /** Local knowledge about the network path to an address. */
 const PATHS: Pick<NodeDeps, "isSameHost" | "unfragmentedBytes"> = {
@@ -192,11 +193,12 @@ function directoryFiles(
   directory: string,
   ownFiles: OwnFiles,
   { keys, log }: Pick<NodeDeps, "keys" | "log">,
-): Pick<NodeDeps, "marks" | "ownFiles" | "saveKeys" | "principalsFile"> {
+): Pick<NodeDeps, "marks" | "ownFiles" | "saveKeys" | "principalsFile" | "userSeal"> {
   return {
     marks: openMarks(directory),
     ownFiles,
     saveKeys: (changed) => ownFiles.saveKeys(changed),
+    userSeal: keys === undefined ? userSealFile(directory) : undefined,
     principalsFile: keys && principalsFile(directory, log),
   };
 }

@@ -64,10 +64,14 @@ t.test("overlapping updates of one principal all take effect", async (t) => {
   t.match(await kvadm("key ls"), { stdout: /^app +read-only +b\//m });
 });
 
-t.test("a second key directory requires consent", async (t) => {
+t.test("a second key directory is refused", async (t) => {
   const cluster = await startCluster(t, { nodes: 1 });
   t.match(await cluster.kvadmLine("cluster secure --out @/one"), { status: 0 });
   t.match(await cluster.kvadmLine("cluster secure --out @/two"), { status: 2, stderr: /files from one run/ });
+  t.match(await cluster.kvadmLine("cluster secure --out @/two --yes"), {
+    status: 1,
+    stderr: /delete the file awaits-keys/,
+  });
 });
 
 t.test("a rotation whose lock expires during an outage starts again", async (t) => {

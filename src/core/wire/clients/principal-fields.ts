@@ -37,6 +37,7 @@ const KEY_CHANGES: readonly ChangeKeysRequest["change"]["kind"][] = [
   "keep-cluster-key",
   "certificate",
   "trust-peer",
+  "seal-users",
 ];
 
 export const PRINCIPAL = { read: principalField, write: principalBody };

@@ -24,6 +24,15 @@ import type { StepObserver } from "./step.ts";
 /** Exits permanently: the node has lost promises or was removed, and a restart fixes neither. */
 export type Retire = (why: "forgotten" | "removed", reason: string) => never;
 
+/** See `access/user-seal.ts`. */
+export interface UserSealFile {
+  readonly path: string;
+  /** The admin that may still be created. Undefined without a seal. */
+  read(): Uint8Array | undefined;
+  /** Durable when it returns. Returns the reason if it fails. */
+  write(admin: Uint8Array): string | undefined;
+}
+
 /** The node's TLS certificate. Only the process's other ports use it. */
 export interface CertificateFile {
   /** The node and CA certificates, as PEM. Empty if the node has none. */
@@ -86,6 +95,8 @@ export interface NodeDeps {
   /** Replaces the keys on disk before returning. */
   readonly saveKeys?: ((keys: NodeKeys) => void) | undefined;
   readonly certificates?: CertificateFile | undefined;
+  /** Only for a node without keys. */
+  readonly userSeal?: UserSealFile | undefined;
   /** A copy of the principals, used while the node has no state. If absent, no copy is kept. */
   readonly principalsFile?: PrincipalsFile | undefined;
   /** The principal that in-process components use to access an encrypted node. */

@@ -315,13 +315,15 @@ export class Loop {
 
   #endIteration(): void {
     const { router } = this.#parts;
+    const { auditNotes } = this.#context;
+    auditNotes.run(router);
     router.run();
     const hasMore = this.#groups.endIteration();
     const hasAsked = this.#mover.run();
     this.#parts.members.followRoster();
     this.#send();
     this.#iterations.onEnded();
-    if (hasMore || hasAsked || router.isReady) this.#iterations.schedule();
+    if (hasMore || hasAsked || router.isReady || auditNotes.isReady) this.#iterations.schedule();
   }
 
   /** Accepts are sent before the local write starts. The commit queue holds messages that depend on it. */

@@ -39,6 +39,7 @@ interface WaitingChange {
   /** For a removal: what the last health check found, under the membership of that epoch. */
   checked?: { readonly epoch: number; readonly risk: string | undefined };
   isChecking?: boolean;
+  audit?: "adding" | "added";
 }
 
 interface Context extends Pick<GroupBase, "clock" | "consensus" | "identity" | "roster"> {
@@ -201,12 +202,20 @@ export class MemberChanges {
     const { kind, name } = request.step;
     if (kind === "promote" && this.#isShutOut(name)) return asBody(endingKeyRefusal(name), isBegun);
     if (request.dryRun) return this.#viewOf(next);
+    if (waiting.audit !== "added") return this.#audit(waiting, next);
     this.#group.step({ kind: "change", membership: next });
     waiting.isBegun = true;
-    // The change may still be dropped, or be completed by another leader that does not know the sender.
-    const detail = `began to ${stepText(request.step)} (epoch ${next.epoch})`;
-    this.#context.auditNotes.add({ ...waiting.sender, what: "member", detail });
     return undefined;
+  }
+
+  /** The change may still be dropped, or be completed by another leader that does not know the sender. */
+  #audit(waiting: WaitingChange, next: Membership): undefined {
+    if (waiting.audit !== undefined) return;
+    waiting.audit = "adding";
+    const detail = `began to ${stepText(waiting.request.step)} (epoch ${next.epoch})`;
+    this.#context.auditNotes.addBefore({ ...waiting.sender, what: "member", detail }, () => {
+      waiting.audit = "added";
+    });
   }
 
   /** A leader that is being removed transfers leadership first, and its successor makes the change. */

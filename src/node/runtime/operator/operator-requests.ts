@@ -2,11 +2,12 @@ import { toHex } from "../../../core/base/bytes.ts";
 import { failure } from "../../../core/base/errors.ts";
 import { ROOT_GROUP, type Slot, slot } from "../../../core/base/ids.ts";
 import { KEY_BYTES } from "../../../core/base/seams.ts";
-import type { AuditKind } from "../../../core/kv/audit/entry.ts";
+import type { AuditNote } from "../../../core/kv/audit/entry.ts";
 import { isWord } from "../../../core/wire/fields.ts";
 import type { ChangeKeysRequest, Request } from "../../../core/wire/request-messages.ts";
 import type { LinkRights } from "../access/link-rights.ts";
 import type { LinkSources } from "../access/link-sources.ts";
+import { sealFor } from "../access/user-seal.ts";
 import type { Group } from "../groups/group.ts";
 import type { Groups } from "../groups/groups.ts";
 import type { Status } from "../health/status.ts";
@@ -30,10 +31,11 @@ const MEASURING_PACKETS = 32;
 const NO_KEY = new Uint8Array(KEY_BYTES);
 
 const KEY_CHANGES = {
-  "new-pair": "made a new key pair",
-  "add-cluster-key": "added a cluster key",
-  "use-cluster-key": "switched to another cluster key",
-  "keep-cluster-key": "dropped the old cluster keys",
+  "new-pair": "make a new key pair",
+  "add-cluster-key": "add a cluster key",
+  "use-cluster-key": "switch to another cluster key",
+  "keep-cluster-key": "drop the old cluster keys",
+  certificate: "install a certificate",
 };
 
 const DATA_KINDS = [
@@ -85,6 +87,7 @@ interface Context
     | "storage"
     | "time"
     | "transport"
+    | "userSeal"
   > {
   readonly auditNotes: AuditNotes;
   readonly compaction: Compaction;
@@ -165,7 +168,7 @@ export class OperatorRequests {
         if (group.snapshots.refetch()) return replies.answer(origin, { kind: "pong" });
         return this.#refuse(origin, "this node is not fenced");
       case "change-keys":
-        return this.#changeKeys(origin, request.change);
+        return this.#changeKeys(origin, request);
       case "state-hash":
         if (request.scrub) this.#scrub();
         return this.#tellHash(origin, request.at);
@@ -220,20 +223,36 @@ export class OperatorRequests {
     answer();
   }
 
-  #changeKeys(origin: Origin, change: ChangeKeysRequest["change"]): void {
+  #changeKeys(origin: Origin, request: ChangeKeysRequest): void {
+    const { change } = request;
     if (change.kind === "trust-peer") return this.#trustPeer(origin, change.key);
-    const { keyring } = this.#context;
+    if (change.kind === "seal-users") return this.#sealUsers(origin, change.key);
+    const { keyring, name } = this.#context;
     if (keyring === undefined)
       return this.#refuse(
         origin,
         "this node has no keys, so it cannot install a certificate: its connections are unencrypted",
       );
+    const apply = (): void => this.#applyKeyChange(origin, keyring, change);
+    if (change.kind === "certificate" && change.text === "") return apply();
+    this.#afterNote(
+      origin,
+      request,
+      { what: "key", detail: `began to ${KEY_CHANGES[change.kind]} at ${name}` },
+      apply,
+    );
+  }
+
+  #applyKeyChange(
+    origin: Origin,
+    keyring: NodeKeyring,
+    change: Exclude<ChangeKeysRequest["change"], { kind: "trust-peer" | "seal-users" }>,
+  ): void {
     try {
       if (change.kind === "certificate") return this.#changeCertificate(origin, change.text);
       const publicKey = keyring.change(change);
       if (publicKey === "overtaken")
         return this.#refuse(origin, "another rotation of the cluster key has begun; run one at a time");
-      this.#note(origin, "key", `${KEY_CHANGES[change.kind]} at ${this.#context.name}`);
       this.#context.replies.answer(origin, { kind: "keys-changed", publicKey });
     } catch (error) {
       // Only system call errors have a `syscall`. Any other error is a bug in kvd.
@@ -248,7 +267,17 @@ export class OperatorRequests {
     if (trust === undefined) return this.#refuse(origin, "an unencrypted node accepts every peer");
     const refusal = trust.approve(key);
     if (refusal !== undefined) return this.#refuse(origin, refusal);
-    this.#note(origin, "key", `approved the peer ${toHex(key)} at ${name}`);
+    // This node has no leader until it trusts the peer.
+    const detail = `approved the peer ${toHex(key)} at ${name}`;
+    this.#context.auditNotes.add({ ...this.#context.sources.senderAt(origin.link), what: "key", detail });
+    replies.answer(origin, { kind: "keys-changed", publicKey: NO_KEY });
+  }
+
+  #sealUsers(origin: Origin, admin: Uint8Array): void {
+    const { userSeal, replies } = this.#context;
+    if (userSeal === undefined) return this.#refuse(origin, "this node is already encrypted");
+    const refusal = sealFor(admin, userSeal);
+    if (refusal !== undefined) return replies.refuse(origin, refusal);
     replies.answer(origin, { kind: "keys-changed", publicKey: NO_KEY });
   }
 
@@ -257,7 +286,6 @@ export class OperatorRequests {
     if (certificates === undefined) return this.#refuse(origin, "this node does not store a certificate");
     const refusal = text === "" ? undefined : certificates.install(text);
     if (refusal !== undefined) return this.#refuse(origin, refusal);
-    if (text !== "") this.#note(origin, "key", `installed a certificate at ${this.#context.name}`);
     replies.answer(origin, { kind: "keys-changed", publicKey: NO_KEY, certificates: certificates.read() });
   }
 
@@ -284,13 +312,12 @@ export class OperatorRequests {
     const { clock } = this.#context;
     const time = { nowMs: clock.nowMs(), timeMs: this.#group.time.timeMs };
     const body = this.#group.snapshots.savers.answer(origin.link, request, time);
-    if (body.kind === "snapshot" && body.offered !== undefined) {
-      const { id, context } = this.#group;
-      const revision = context.snapshotStorage.latest?.machine.revision;
-      const part = id === ROOT_GROUP ? "" : ` of group ${id}`;
-      this.#note(origin, "snapshot", `fetched revision ${revision}${part} from ${context.name}`);
-    }
-    this.#context.replies.answer(origin, body);
+    const answer = (): void => this.#context.replies.answer(origin, body);
+    if (body.kind !== "snapshot" || body.offered === undefined) return answer();
+    const { id, context } = this.#group;
+    const revision = context.snapshotStorage.latest?.machine.revision;
+    const detail = `fetched revision ${revision}${id === ROOT_GROUP ? "" : ` of group ${id}`} from ${context.name}`;
+    this.#afterNote(origin, request, { what: "snapshot", detail }, answer);
   }
 
   #serveRecording(origin: Origin, page: number): void {
@@ -299,8 +326,19 @@ export class OperatorRequests {
     this.#context.replies.answer(origin, { kind: "chunk", content: recorder.page(page) });
   }
 
-  #note({ link }: Origin, what: AuditKind, detail: string): void {
-    this.#context.auditNotes.add({ ...this.#context.sources.senderAt(link), what, detail });
+  /** The sender may lose its permissions while the note is stored. */
+  #afterNote(
+    origin: Origin,
+    request: OperatorRequest,
+    note: Pick<AuditNote, "what" | "detail">,
+    act: () => void,
+  ): void {
+    const { auditNotes, replies, rights, sources } = this.#context;
+    auditNotes.addBefore({ ...sources.senderAt(origin.link), ...note }, () => {
+      const refusal = rights.refusal(origin.link, request);
+      if (refusal === undefined) act();
+      else replies.refuse(origin, refusal);
+    });
   }
 
   #refuse(origin: Origin, message: string): void {

@@ -24,11 +24,17 @@ interface WaitingNote {
   readonly deadlineMs: number;
   /** Monotonic. */
   nextAttemptMs: number;
+  /** Whether an attempt has ended. */
+  isTried: boolean;
 }
 
 interface Home {
   readonly state: { readonly machine: Pick<Machine, "clusterVersion" | "audit"> };
   readonly time: { readonly timeMs: number };
+}
+
+interface Asker {
+  ask(request: Request, onAnswer: AnswerObserver): void;
 }
 
 /** Records events from outside the root group's log in its audit trail, retrying each note until it is stored. */
@@ -37,6 +43,8 @@ export class AuditNotes {
   readonly #home: Home;
   readonly #waiting = new Set<WaitingNote>();
   #waitingBytes = 0;
+  /** In the order of their requests. */
+  readonly #actions: { readonly note: WaitingNote | undefined; readonly act: () => void }[] = [];
 
   constructor(services: { clock: Clock; random: Random; counters: Counters }, home: Home) {
     this.#services = services;
@@ -48,14 +56,39 @@ export class AuditNotes {
     return this.#home.state.machine.audit.uncertainties;
   }
 
-  /** Records an operator action on this node. */
-  add(note: Omit<AuditNote, "wallMs">): void {
+  /** Whether `run` has work. */
+  get isReady(): boolean {
+    const note = this.#actions[0]?.note;
+    return (
+      this.#actions.length > 0 &&
+      (note === undefined || note.isTried || note.nextAttemptMs === Number.NEGATIVE_INFINITY)
+    );
+  }
+
+  /**
+   * Records an operator's action, and then takes it, so that no failure of this node can hide it. A repair must work without a
+   * quorum, so the action follows the first attempt even if that fails. The note is then retried.
+   */
+  addBefore(note: Omit<AuditNote, "wallMs">, act: () => void): void {
+    this.#actions.push({ note: this.add(note), act });
+  }
+
+  /** Call in each iteration. */
+  run(router: Asker): void {
+    if (!this.isReady) return;
+    this.send(router);
+    while (this.#actions.length > 0 && (this.#actions[0]?.note?.isTried ?? true))
+      this.#actions.shift()?.act();
+  }
+
+  /** Records an event on this node. Undefined if too many notes are waiting. */
+  add(note: Omit<AuditNote, "wallMs">): WaitingNote | undefined {
     const client = this.#services.random.bytes(CLIENT_BYTES);
     const deadlineMs = Math.ceil(this.#home.time.timeMs) + TRYING_MS;
     // While the root group's time is stopped, later notes with the same text would be mistaken for retries.
     const isStill = standstillOf(this.uncertainties, ROOT_GROUP) !== undefined;
     const wallMs = isStill ? Math.max(0, Math.floor(this.#services.clock.wallMs())) : 0;
-    this.#queue(
+    return this.#queue(
       { client, sequence: 1, acknowledged: 0, deadlineMs },
       [{ ...note, wallMs }],
       2 * WAITING_BYTES_MAX,
@@ -79,12 +112,14 @@ export class AuditNotes {
   }
 
   /** Call at each tick. */
-  send(router: { ask(request: Request, onAnswer: AnswerObserver): void }): void {
+  send(router: Asker): void {
     if (this.#waiting.size === 0) return;
     const nowMs = this.#services.clock.nowMs();
     for (const waiting of this.#waiting) {
       if (nowMs < waiting.nextAttemptMs) continue;
+      waiting.isTried ||= Number.isFinite(waiting.nextAttemptMs);
       if (this.#home.time.timeMs >= waiting.deadlineMs) {
+        waiting.isTried = true;
         this.#services.counters.add("audit_note_lost");
         this.#forget(waiting);
         continue;
@@ -93,20 +128,23 @@ export class AuditNotes {
       const { command } = waiting;
       const asked = { id: 0, timeoutMs: ATTEMPT_MS, group: ROOT_GROUP, command, forwarded: false };
       router.ask({ kind: "mutate", ...asked }, (body) => {
+        waiting.isTried = true;
         // A member running another version may format the same notes differently.
         if (body.kind !== "failure" || body.failure.code === "sequence_reused") this.#forget(waiting);
       });
     }
   }
 
-  #queue(identity: RequestIdentity, notes: readonly AuditNote[], bytesMax: number): void {
+  #queue(identity: RequestIdentity, notes: readonly AuditNote[], bytesMax: number): WaitingNote | undefined {
     const { deadlineMs } = identity;
     // After a restart, a group replays old slots.
-    if (this.#home.time.timeMs >= deadlineMs) return;
-    if (this.#waitingBytes >= bytesMax) return this.#services.counters.add("audit_note_lost");
+    if (this.#home.time.timeMs >= deadlineMs) return undefined;
+    if (this.#waitingBytes >= bytesMax) return void this.#services.counters.add("audit_note_lost");
     const command = encodeCommand(identity, { kind: "audit-note", notes: encodeShape(AUDIT_NOTES, notes) });
     this.#waitingBytes += command.length;
-    this.#waiting.add({ command, deadlineMs, nextAttemptMs: Number.NEGATIVE_INFINITY });
+    const waiting = { command, deadlineMs, nextAttemptMs: Number.NEGATIVE_INFINITY, isTried: false };
+    this.#waiting.add(waiting);
+    return waiting;
   }
 
   #forget(waiting: WaitingNote): void {

@@ -23,6 +23,7 @@ import { forbiddenChange } from "../../../core/wire/request-rights.ts";
 import type { LinkRights } from "../access/link-rights.ts";
 import { isGatewayLink, OUTDATED } from "../access/link-rights.ts";
 import type { LinkSources } from "../access/link-sources.ts";
+import { sealRefusal } from "../access/user-seal.ts";
 import type { AnswerObserver } from "../base/node-recorder.ts";
 import type { Group } from "../groups/group.ts";
 import { ROOT_GROUP_UNAVAILABLE } from "../groups/groups.ts";
@@ -73,7 +74,7 @@ interface Asker {
   askLeader(request: Request, onAnswer: AnswerObserver): void;
 }
 
-interface Context extends Pick<NodeBase, "name"> {
+interface Context extends Pick<NodeBase, "crypto" | "name" | "userSeal"> {
   readonly keyring: NodeKeyring | undefined;
   readonly rights: LinkRights;
   readonly sources: LinkSources;
@@ -137,8 +138,10 @@ export class Authorizer {
     const { operation } = command;
     const rights = this.#authorRights(request, write.rights);
     const source = this.#context.sources.of(link, request.source);
+    const { userSeal, crypto } = this.#context;
     const refusal =
       (rights && forbiddenChange(rights, operation)) ??
+      (userSeal && sealRefusal(operation, userSeal, crypto)) ??
       (operation.kind === "audit-note" && source !== undefined
         ? FORGED_NOTE
         : this.#lastAdminRefusal(group, command));

@@ -84,6 +84,7 @@ interface Context
     | "recorder"
     | "roster"
     | "self"
+    | "userSeal"
   > {
   readonly keyring: NodeKeyring | undefined;
   readonly resultLevels: ResultLevels;

@@ -255,3 +255,6 @@ function putGroupAndSlot(key: Uint8Array, group: GroupId, slot: Slot): void {
 function textKey(text: string): Uint8Array {
   return new TextEncoder().encode(text);
 }
+
+/** Stops an unencrypted node from adding users while it awaits its keys. */
+export const USER_SEAL_FILE = "awaits-keys";

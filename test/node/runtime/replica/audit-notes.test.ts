@@ -1,6 +1,7 @@
 import t from "tap";
 import { Client } from "../../../../src/client/client.ts";
 import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
+import { Group } from "../../../../src/node/runtime/groups/group.ts";
 import { AuditNotes } from "../../../../src/node/runtime/replica/audit-notes.ts";
 import { newToken } from "../../../../src/system/io/principal-token.ts";
 import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
@@ -33,7 +34,7 @@ t.test("the trail names the principal and its address, whichever node it asked",
       "admin 10.0.1.1 key: created web, read-write for 'web/'",
       "web 10.0.1.1 delete-range: 1 key with the prefix 'web/'",
       "admin 10.0.1.1 snapshot: fetched revision 2 from nX",
-      "admin 10.0.1.1 key: added a cluster key at nX",
+      "admin 10.0.1.1 key: began to add a cluster key at nX",
     ],
   );
   t.equal(await cluster.codeOf(web.operator.audit()), "forbidden");
@@ -112,4 +113,43 @@ t.test("a note that home does not take for ten minutes is counted as lost, once"
   notes.add({ who: "admin", source: "", what: "key", detail: "" });
   for (time.timeMs of [0, 599_000, 600_000, 700_000]) notes.send({ ask: () => events.push("sent") });
   t.same(events, ["sent", "sent", "audit_note_lost"]);
+});
+
+t.test("a snapshot is on record although its node fails at once", async (t) => {
+  const { client, ended, cluster, leader } = virtualCluster(3);
+  await ended(client.put("a", "1"));
+  const follower = cluster.members.find((one) => one !== leader())!;
+  const least = await ended(client.operator.watermarkAt(follower.address));
+  await ended(client.operator.snapshot(follower.address, { least }).then(() => follower.kill()));
+  t.match((await ended(client.operator.audit({ what: "snapshot" }))).entries, [
+    { detail: /^fetched revision 1/ },
+  ]);
+});
+
+t.test("a membership change is on record although its leader fails at once", async (t) => {
+  const { client, ended, cluster, leader } = virtualCluster(4);
+  await ended(client.put("a", "1"));
+  const first = leader();
+  const { name } = cluster.members.find((one) => one !== first)!;
+  const { step } = Group.prototype;
+  const failed = new AbortController();
+  t.capture(Group.prototype, "step", function (this: Group, input: Parameters<typeof step>[0]) {
+    if (input.kind === "change") failed.abort();
+    return step.call(this, input);
+  });
+  const change = { epoch: cluster.membership.epoch, step: { kind: "remove", name } } as const;
+  await ended(client.operator.changeMembers(change, { signal: failed.signal }).catch(() => first.kill()));
+  t.match((await ended(client.operator.audit({ what: "member" }))).entries, [{ detail: /^began to remove/ }]);
+});
+
+t.test("without a quorum, a snapshot is sent and recorded later", async (t) => {
+  const { client, ended, cluster, leader } = virtualCluster(3);
+  await ended(client.put("a", "1"));
+  const [survivor, ...others] = cluster.members.toSorted((one) => (one === leader() ? -1 : 1));
+  const least = await ended(client.operator.watermarkAt(survivor!.address));
+  for (const other of others) other.kill();
+  await ended(client.operator.snapshot(survivor!.address, { least }));
+  for (const other of others) other.start();
+  await cluster.runFor(10_000);
+  t.equal((await ended(client.operator.audit({ what: "snapshot" }))).entries.length, 1);
 });

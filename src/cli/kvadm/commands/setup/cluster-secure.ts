@@ -1,10 +1,14 @@
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import type { Client } from "../../../../client/client.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
+import { CLUSTER_0_14 } from "../../../../core/base/cluster-version.ts";
 import { hasCode } from "../../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { formatEndpoint, isLoopback } from "../../../../core/base/text/endpoint-text.ts";
+import { keyTagOf } from "../../../../core/kv/access/certified.ts";
+import { sealedAdmin } from "../../../../core/kv/access/sealed-admin.ts";
 import type { Membership } from "../../../../core/paxos/membership/membership.ts";
 import type { MembersView } from "../../../../core/wire/member-messages.ts";
 import type { PrincipalItem } from "../../../../core/wire/reply-messages.ts";
@@ -15,15 +19,19 @@ import {
   nodeFileName,
 } from "../../../../node/settings/cluster-secrets.ts";
 import { replaceFile } from "../../../../node/storage/directory/text-files.ts";
+import { USER_SEAL_FILE } from "../../../../node/storage/format/schema.ts";
 import { AUTHORITY_CERT_FILE } from "../../../../system/certificates/authority.ts";
 import { readKeyFile } from "../../../../system/io/key-file.ts";
+import { type Token, verifierOf } from "../../../../system/io/principal-token.ts";
 import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../../system/io/system-random.ts";
+import { pollMembers } from "../../../../tools/monitor/poll.ts";
+import { membersBefore, upgradeOf } from "../../../../tools/monitor/upgrade.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import type { Result } from "../../../shared/program/result.ts";
 import { isEncrypted } from "../../../shared/session/cluster-access.ts";
 import { SETTINGS_DIRECTORY } from "../../../shared/session/local-node.ts";
-import { withClient } from "../../../shared/session/session.ts";
+import { timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { differs, ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { typedAddress } from "../../../shared/syntax/member-address.ts";
 import { demandYes } from "../../../shared/terminal/confirmation.ts";
@@ -178,12 +186,14 @@ async function encrypt(
   const directory = directoryOf(run, growth);
   const members = growth === undefined ? membership.members : [growth.member];
   const endpoints = members.map(({ name, address }) => ({ name, ...address }));
+  let confirmed: readonly PrincipalItem[] = [];
   const earlier = await writeIfMissing(run, directory, endpoints, async () => {
     refuseWaiting(packaged);
     const deps = { crypto: new SystemCrypto(), random: new SystemRandom() };
     const { principals } = await client.principals();
     // A concurrent run may have written the directory, and registered its admin.
     if (!existsSync(join(directory, ADMIN_KEY_FILE))) await confirmUsers(run, principals);
+    confirmed = principals;
     const taken = principals.map(({ id }) => id);
     return addedClusterSecrets({ clusterId, genesis, joined: { ...membership, members } }, taken, deps);
   });
@@ -193,12 +203,14 @@ async function encrypt(
     );
   }
   const admin = readKeyFile(join(directory, ADMIN_KEY_FILE));
-  const isNewAdmin = await registerAdmin(client, admin).catch((error: unknown) => {
+  const { isSealed, isNewAdmin } = await sealWith(run, client, admin, confirmed).catch((error: unknown) => {
     if (!hasCode(error, "principal_exists")) throw error;
     // Nodes that got their keys from different directories could not communicate.
     if (earlier === undefined) rmSync(directory, { recursive: true });
     const own = earlier === undefined ? "was removed" : "must not be used";
-    const message = `another run has created this cluster's keys, so '${directory}' ${own}: use that run's directory for every node`;
+    const message =
+      `another run has created this cluster's keys, so '${directory}' ${own}: use that run's directory for every node, ` +
+      `or to start over, delete the file ${USER_SEAL_FILE} in each data directory`;
     throw new ProgramError(message, { reason: "negative", code: "principal_exists" });
   });
   const others = (await client.principals()).principals.filter(({ id }) => id !== admin.id);
@@ -217,9 +229,29 @@ async function encrypt(
     },
     text: [
       growth?.packagedFile ? restartAdvice(growth, directory) : addKeysAdvice(told, directory),
-      "any local user can create users until the restart, so check kvadm key ls after it\n",
+      isSealed
+        ? "no user can be created or changed until the restart\n"
+        : "a node before 0.14.0 lets anybody create users until the restart, so check kvadm key ls after it\n",
     ],
   };
+}
+
+/** Stops all changes to users, has the final ones confirmed, and then registers the admin. */
+async function sealWith(run: Run, client: Client, admin: Token, confirmed: readonly PrincipalItem[]) {
+  const members = await pollMembers(client, timeoutOf(run));
+  const isSealed = membersBefore(CLUSTER_0_14, upgradeOf(members)).length === 0;
+  const seal = sealedAdmin({ id: admin.id, verifier: verifierOf(admin) }, new SystemCrypto());
+  // In one order, so that the first of two concurrent runs wins at every node.
+  for (const { address } of isSealed ? members : []) await client.operator.sealUsers(address, seal);
+  const { principals } = await client.principals();
+  const isRegistered = principals.some(({ keyTag }) => keyTag === keyTagOf(verifierOf(admin)));
+  if (!isRegistered && !isDeepStrictEqual(principals.map(withoutGrace), confirmed.map(withoutGrace)))
+    await confirmUsers(run, principals);
+  return { isSealed, isNewAdmin: await registerAdmin(client, admin) };
+}
+
+function withoutGrace({ graceLeftMs: _, ...principal }: PrincipalItem) {
+  return principal;
 }
 
 function addKeysAdvice(

@@ -269,3 +269,22 @@ t.test("cluster secure keeps the users from before encryption only with consent"
   const ids = JSON.parse((await kvadm(...secure, "-o", "json")).stdout).existing_principals;
   t.strictSame([ids.includes("early"), ids.includes("admin")], [true, false]);
 });
+
+t.test("cluster secure asks again about a user that was created during its question", async (t) => {
+  const cluster = await startCluster(t, { nodes: 1 });
+  await cluster.kvadm("key", "create", "--id", "known");
+  const terminal = new FakeTerminal({ KVD_ENDPOINTS: cluster.endpoints().join(), KVD_TIMEOUT: "60s" });
+  const answers = ["y", "n"];
+  terminal.typed = "y";
+  terminal.ask = () => cluster.kvadm("key", "create", "--id", "late").then(() => answers.shift() ?? "");
+  const secure = ["cluster", "secure", "--out", join(cluster.dir, "prod"), "--if-missing"];
+  t.not(await runProgram(KVADM, secure, terminal), 0);
+  t.match(terminal.stderr, /known.*known.*late/s);
+  t.match(
+    await cluster.kvadm(...secure),
+    { status: 2, stderr: /late/ },
+    "a repeated run has no consent either",
+  );
+  t.match(await cluster.kvadm("key", "revoke", "late"), { status: 0 });
+  t.match(await cluster.kvadm(...secure, "--yes"), { status: 0 });
+});
