@@ -2,6 +2,7 @@
 
 import { assert } from "../core/base/assert.ts";
 import { BOUNDS } from "../core/base/bounds.ts";
+import { hasRule } from "../core/base/cluster-version.ts";
 import type { Address } from "../core/base/seams.ts";
 import type { LockQueue } from "../core/calls/lock-queue.ts";
 import { Writer } from "../core/calls/writer.ts";
@@ -61,6 +62,7 @@ import type {
   GetOptions,
   GrantOptions,
   HistoryOptions,
+  KeysOptions,
   LeasesOptions,
   LifetimeOptions,
   LockOptions,
@@ -84,7 +86,7 @@ import type {
 import { compactHistory } from "./past/compact.ts";
 import { Diff } from "./past/diff.ts";
 import { Restore, type RestoreSource } from "./past/restore.ts";
-import { firstRetainedAfter, revisionsOf } from "./past/revisions.ts";
+import { firstRetainedAfter, positionAfter, revisionsOf } from "./past/revisions.ts";
 import { countKeys } from "./ranges/count.ts";
 import { deleteRange } from "./ranges/delete-range.ts";
 import { getMany } from "./ranges/get-many.ts";
@@ -297,7 +299,17 @@ export class Client {
       caller: this.#caller,
       get: (key, how) => this.get(key, { ...how, consistency: "linearizable" }),
       spread: (how) => new SpreadDelete(this.#caller, this.shards, how),
+      after: async (interval, seen, how) =>
+        hasRule(await this.#clusterVersion(how), "guarded-range-deletes")
+          ? positionAfter(this.#past, interval, seen, how)
+          : undefined,
     });
+  }
+
+  async #clusterVersion(options: RequestOptions): Promise<number> {
+    const { servedBy } = await this.ping(undefined, options);
+    const member = this.members.find(({ name }) => name === servedBy);
+    return (member && (await this.status(member, options)).clusterVersion) ?? 0;
   }
 
   /** Stores all entries atomically, at one revision. Keys must be distinct. */
@@ -559,9 +571,9 @@ export class Client {
     return revisionsOf(this.#past, ownCopy(options));
   }
 
-  /** Internal: where a watch of a prefix finds every retained change after a time, for `kvcli history`. */
-  firstRetainedAfter(prefix: Bytes, atMs: number, options: RequestOptions): Promise<WatchPosition> {
-    return firstRetainedAfter(this.#past, watchedInterval({ prefix }), atMs, options);
+  /** Internal: where a watch of these keys finds every retained change after a time, for `kvcli history`. */
+  firstRetainedAfter(keys: KeysOptions, atMs: number, options: RequestOptions): Promise<WatchPosition> {
+    return firstRetainedAfter(this.#past, watchedInterval(keys), atMs, options);
   }
 
   /** Compares a key or range at two points in time. Iterate over the result to stream the differences. */

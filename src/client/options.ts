@@ -157,6 +157,11 @@ export interface DeleteRangeOptions extends FencedOptions, IntervalOptions {
   readonly limit?: number;
   /** The maximum number of keys removed per revision; 100,000 by default and at most. Smaller batches delay other writes less. */
   readonly stepKeys?: number;
+  /**
+   * Internal: the revisions of a preview. A group deletes nothing if it has a key that was created since. This replaces
+   * `expectedCount`, once the upgrade to 0.14.0 is finished.
+   */
+  readonly seen?: Revisions;
 }
 
 /**

@@ -21,7 +21,7 @@ t.test("requests that need a total order or lack a group's revision are refused"
     failure: { code: "cross_shard", message: /not totally ordered/ },
   });
   await t.rejects(
-    cluster.ended(client.restore({ prefix: "u/", from: { 0: 1 } })),
+    cluster.ended(client.restore({ prefix: "u/", from: { 99: 1 } })),
     /no revision specified for group \d/,
   );
   t.same(await keysLeft(), KEYS);
@@ -50,6 +50,26 @@ t.test("a delete reports more keys if new ones have used up its limit", async (t
     return change.apply(this, asked);
   });
   t.match(await cluster.ended(client.deleteRange({ prefix: "u/", limit: 3 })), { count: 3, more: true });
+});
+
+t.test("an expected count deletes no key that was created after the count", async (t) => {
+  await cluster.ended(client.deleteRange({ prefix: "u/" }));
+  await cluster.ended(Promise.all(["u/5", "u/6"].map((key) => client.put(key, ""))));
+  const { change } = Caller.prototype;
+  const late = ["u/1", "u/2", "u/3"];
+  t.capture(Caller.prototype, "change", async function (this: Caller, ...asked: Parameters<typeof change>) {
+    const operation = asked[0]();
+    if (operation.kind === "clear-range") await Promise.all(late.splice(0).map((key) => client.put(key, "")));
+    return change.apply(this, asked);
+  });
+  t.equal(await cluster.codeOf(client.deleteRange({ prefix: "u/", expectedCount: 2 })), "condition_failed");
+  const left = (await keysLeft()).filter((key) => key.startsWith("u/"));
+  t.same(left.slice(0, 3), ["u/1", "u/2", "u/3"]);
+  const count = left.length;
+  t.match(await cluster.ended(client.deleteRange({ prefix: "u/", expectedCount: count })), {
+    count,
+    more: false,
+  });
 });
 
 t.test("a fenced write of a sharded key is rejected", async (t) => {

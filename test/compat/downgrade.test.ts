@@ -4,8 +4,10 @@
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import t from "tap";
+import { intervalOf } from "../../src/client/arguments/key-bytes.ts";
 import { txnOperation } from "../../src/client/arguments/txn.ts";
-import { CLUSTER_0_12, CLUSTER_LATEST } from "../../src/core/base/cluster-version.ts";
+import { CLUSTER_0_12, CLUSTER_0_13, CLUSTER_LATEST } from "../../src/core/base/cluster-version.ts";
+import { clearOperation } from "../../src/core/calls/clear.ts";
 import { admissionRefusal, type Load } from "../../src/node/runtime/writes/writes.ts";
 import { command } from "../framework/fixtures/test-state.ts";
 import { type StoredForms, storedDigests, storedNames } from "./stored-forms.ts";
@@ -44,12 +46,25 @@ t.test("a numeric comparison requires a finished upgrade, and equality does not"
   t.same([refusal("=", CLUSTER_0_12), refusal("<", CLUSTER_LATEST)], [undefined, undefined]);
 });
 
-t.test("0.12.0 knows every kind of command and row", async (t) => {
-  t.strictSame(
-    [...storedNames()].filter((name) => !RELEASED["0.12.0"].names.includes(name)),
-    [],
-  );
+t.test("a guarded range delete requires a finished upgrade, and a plain one does not", async (t) => {
+  const refusal = (createdBefore?: number) =>
+    admissionRefusal(
+      command(clearOperation(intervalOf({ prefix: "a" }), { limit: 0, createdBefore }), { sequence: 1 }),
+      { ...UNFINISHED, clusterVersion: CLUSTER_0_13 },
+    );
+  t.match(refusal(5), { message: /kvadm upgrade/ });
+  t.equal(refusal(), undefined);
 });
+
+t.test(
+  "0.13.0 knows every kind of command and row, except those that wait for the cluster version",
+  async (t) => {
+    t.strictSame(
+      [...storedNames()].filter((name) => !RELEASED["0.13.0"].names.includes(name)),
+      ["operation 40 field 10 positiveIfAny", "message Batch field 8 double"],
+    );
+  },
+);
 
 for (const [release, stored] of Object.entries(RELEASED))
   t.test(`under the rules of ${release}, a log yields exactly the rows that ${release} stored`, async (t) => {

@@ -149,6 +149,7 @@ export const DELETE_RANGE_NAMES: Names<DeleteRangeOptions> = {
   expectedCount: true,
   limit: true,
   stepKeys: true,
+  seen: true,
 };
 
 export const LOCK_NAMES = {

@@ -7,19 +7,23 @@ import { shownKey } from "../../core/kv/key-text.ts";
 import type { EventItem, RangeItem, Reply } from "../../core/wire/reply-messages.ts";
 import { requestOptionsOf } from "../arguments/deadline.ts";
 import { misuse } from "../arguments/misuse.ts";
-import type { Share } from "../calls/sections.ts";
 import type { DiffOptions, RecordSource, Revisions } from "../options.ts";
 import type { Extent } from "../ranges/group-reader.ts";
 import { mergeByKey } from "../ranges/merge-by-key.ts";
+import { throughMoves } from "../ranges/ranges.ts";
 import type { Difference } from "../replies.ts";
+import type { Tenure } from "../watches/tenures.ts";
+import type { WatchPosition } from "../watches/watch-position.ts";
 import { watchedInterval } from "../watches/watches.ts";
+import { movedChanges } from "./moved-changes.ts";
 import {
   formatRevisions,
-  type Layout,
+  historyAt,
   layoutOf,
   type PastSource,
+  positionOf,
   revisionIn,
-  revisionsAt,
+  revisionsIn,
   throwMoved,
 } from "./revisions.ts";
 
@@ -28,9 +32,12 @@ export type IsAlike = (wanted: RangeItem) => Promise<boolean>;
 
 interface Compared {
   readonly interval: KeyInterval;
-  readonly layout: Layout;
   readonly from: Revisions | RecordSource;
   readonly to: Revisions;
+  /** For each section, its tenures since `from`. For a record source, they count from the empty store. */
+  readonly sections: readonly (readonly Tenure[])[];
+  /** The first revision after `to`, for each key. */
+  readonly end: WatchPosition;
 }
 
 /** The keys whose values differ between two fixed states, in key order. Every iteration yields the same differences. */
@@ -55,19 +62,25 @@ export class Diff implements AsyncIterable<Difference> {
     if (options.from === undefined) throw misuse("from is missing; pass a time or a revision");
     const how = requestOptionsOf(options);
     const interval = watchedInterval(options);
-    const layout = await layoutOf(source, interval, how);
-    const from =
-      typeof options.from === "function"
-        ? options.from
-        : await revisionsAt(source, layout, options.from, how);
-    const to = await revisionsAt(source, layout, options.to, how);
-    const isAhead = (first: Revisions): boolean =>
-      layout.flat().some(({ group }) => revisionIn(first, group) > revisionIn(to, group));
-    if (typeof from !== "function" && isAhead(from)) {
+    const compared = await throughMoves(source.caller, how, async (): Promise<Compared> => {
+      const layout = await layoutOf(source, interval, how);
+      const sections =
+        typeof options.from === "function"
+          ? layout.map((shares) => shares.map((share) => ({ ...share, since: 0, origin: { revision: 0 } })))
+          : await historyAt(source, layout, options.from, how);
+      const later = (await historyAt(source, layout, options.to, how)).flat();
+      const from = typeof options.from === "function" ? options.from : revisionsIn(sections.flat());
+      return { interval, from, to: revisionsIn(later), sections, end: positionOf(later) };
+    });
+    const { from, to, sections } = compared;
+    const isAhead = ({ group, origin }: Tenure): boolean =>
+      origin !== undefined &&
+      origin.revision > ((typeof to === "number" ? to : to[group]) ?? origin.revision);
+    if (typeof from !== "function" && sections.flat().some(isAhead)) {
       const last = options.to === undefined ? "the current revision" : "the end, which is revision";
       throw misuse(`revision ${formatRevisions(from)} comes after ${last} ${formatRevisions(to)}`);
     }
-    return new Diff(source, { interval, layout, from, to }, options);
+    return new Diff(source, compared, options);
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<Difference, void, undefined> {
@@ -78,29 +91,44 @@ export class Diff implements AsyncIterable<Difference> {
   async *differences(keysOnly: boolean, isAlike?: IsAlike): AsyncGenerator<Difference, void, undefined> {
     const { interval, from } = this.#compared;
     if (typeof from === "function")
-      return yield* against(inOrder(from(), interval), this.#changes(0, false), isAlike);
-    for await (const change of this.#changes(from, keysOnly))
+      return yield* against(inOrder(from(), interval), this.#changes(false), isAlike);
+    for await (const change of this.#changes(keysOnly))
       if (change.previous !== undefined || change.record !== undefined)
         yield { ...differenceOf(change.key, change.previous, change), ...ttlOf(change) };
   }
 
-  /** Yields the last change to each differing key, with its record at `since` as the previous record. */
-  async *#changes(since: Revisions, keysOnly: boolean): AsyncGenerator<EventItem, void, undefined> {
-    for (const shares of this.#compared.layout) {
+  /** Yields the last change to each differing key, with its record at `from` as the previous record. */
+  async *#changes(keysOnly: boolean): AsyncGenerator<EventItem, void, undefined> {
+    const { sections, end: to } = this.#compared;
+    for (const tenures of sections) {
+      const { stayed = [], moved = [] } = Object.groupBy(tenures, ({ origin, until }) =>
+        origin !== undefined && until === undefined ? "stayed" : "moved",
+      );
       const limit = Math.min(this.#options.limit ?? EVENTS_PAGE_MAX, EVENTS_PAGE_MAX);
-      const size = { limit, bytesMax: Math.ceil(EVENTS_PAGE_BYTES_MAX / shares.length), keysOnly };
-      yield* mergeByKey(shares.map((share) => this.#changesOf(share, revisionIn(since, share.group), size)));
+      const size = { limit, bytesMax: Math.ceil(EVENTS_PAGE_BYTES_MAX / stayed.length), keysOnly };
+      try {
+        yield* mergeByKey([
+          ...stayed.map((tenure) => this.#changesOf(tenure, size)),
+          ...(moved.length > 0
+            ? [movedChanges(this.#source.caller, moved, { to }, requestOptionsOf(this.#options))]
+            : []),
+        ]);
+      } catch (error) {
+        throwMoved(error);
+      }
     }
   }
 
-  async *#changesOf(share: Share, since: number, size: Extent): AsyncGenerator<EventItem, void, undefined> {
-    const { start: first, end, ...routing } = share;
+  async *#changesOf(share: Tenure, size: Extent): AsyncGenerator<EventItem, void, undefined> {
+    const { start: first, end, since, origin: _, ...routing } = share;
     const revision = revisionIn(this.to, share.group);
     const read = async (start: Uint8Array) => {
       const question = { kind: "range", start, end, since, revision, ...size } as const;
-      const { body }: Reply = await this.#source.caller
-        .ask({ kind: "replica", ...routing }, question, requestOptionsOf(this.#options))
-        .catch(throwMoved);
+      const { body }: Reply = await this.#source.caller.ask(
+        { kind: "replica", ...routing },
+        question,
+        requestOptionsOf(this.#options),
+      );
       assert(body.kind === "history", "a range with `since` is answered with changes");
       return body;
     };

@@ -16,6 +16,7 @@ import { type TxnDo, txnOperation } from "../arguments/txn.ts";
 import type { Leases } from "../locks/leases.ts";
 import type { PutOptions, RangeOptions, RestoreOptions, Revisions } from "../options.ts";
 import type { Difference, LeaveReason, RestoreStep } from "../replies.ts";
+import { placedMarks } from "../watches/watch-position.ts";
 import { watchedInterval } from "../watches/watches.ts";
 import { Diff, type IsAlike } from "./diff.ts";
 import { RevisionSet } from "./revision-set.ts";
@@ -184,7 +185,9 @@ export class Restore {
   #isSelected({ key, revision }: Difference): boolean {
     if (this.#only === undefined) return true;
     if (typeof this.seen === "number" && this.#only.has(ROOT_GROUP, revision)) return true;
-    return this.#only.has(ownerOf(this.#source.caller.map, key), revision);
+    // The key may have moved since its change.
+    const [made] = placedMarks(this.#source.caller.map, [{ ...keyAccess("read", key), from: revision }]);
+    return this.#only.has(made?.group ?? ROOT_GROUP, revision);
   }
 
   #reasonToLeave(difference: Difference): LeaveReason | undefined {

@@ -3,6 +3,7 @@ import type { GroupId } from "../../core/base/ids.ts";
 import { pointInTimeOf } from "../../core/base/text/point-in-time.ts";
 import { wholeNumberOf } from "../../core/base/text/whole-number.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
+import { hasPrefix } from "../../core/kv/shards/shard.ts";
 import { requestOptionsOf } from "../arguments/deadline.ts";
 import { misuse, objectOf, wholeNumber } from "../arguments/misuse.ts";
 import { wallMsOf } from "../arguments/past.ts";
@@ -12,13 +13,13 @@ import type { PastPoint, RequestOptions, Revisions, RevisionsOptions } from "../
 import { throughMoves } from "../ranges/ranges.ts";
 import type { Shards } from "../shards.ts";
 import { watchStart } from "../watches/revision-at.ts";
-import type { Mark, WatchPosition } from "../watches/watch-position.ts";
+import { type ReachOf, reachAt, type Tenure, tenuresOf } from "../watches/tenures.ts";
+import type { WatchPosition } from "../watches/watch-position.ts";
 import { watchedInterval } from "../watches/watches.ts";
 
 const SEVERAL_GROUPS =
   "these keys span several groups of a sharded prefix, and each group has its own revisions; specify a time instead";
-const MOVED =
-  "some of these keys have moved to another group since then, and history is available only since a key's last move";
+const MOVED = "some of these keys moved to another group during the read; try again";
 
 export interface PastSource {
   readonly caller: Caller;
@@ -35,56 +36,105 @@ export async function layoutOf(
 ): Promise<Layout> {
   await source.shards.view(how);
   const { map } = source.caller;
-  return sectionsOf(map.prefixes, interval).map((section) => sharesOf(map, section));
+  // The history of a merged prefix is still in its former groups.
+  const merged = map.past.filter(({ prefix }) =>
+    map.prefixes.every((other) => !hasPrefix(prefix, other.prefix) && !hasPrefix(other.prefix, prefix)),
+  );
+  return sectionsOf([...map.prefixes, ...merged.toReversed()], interval).map((section) =>
+    sharesOf(map, section),
+  );
 }
 
-export async function revisionsOf(source: PastSource, options: RevisionsOptions): Promise<Revisions> {
+export function revisionsOf(source: PastSource, options: RevisionsOptions): Promise<Revisions> {
   const how = requestOptionsOf(options);
-  return revisionsAt(source, await layoutOf(source, watchedInterval(options), how), options.at, how);
+  return throughMoves(source.caller, how, async () =>
+    revisionsIn(
+      (
+        await historyAt(source, await layoutOf(source, watchedInterval(options), how), options.at, how)
+      ).flat(),
+    ),
+  );
 }
 
-/** Returns each group's revision, either now or at a point in the past. */
-export async function revisionsAt(
+/** For each section, the tenures since a point in the past, or since now. Throws if that point is not retained. */
+export async function historyAt(
   { caller }: PastSource,
   layout: Layout,
   point: PastPoint | undefined,
   how: RequestOptions,
-): Promise<Revisions> {
-  const shares = layout.flat();
-  const isOneGroup = new Set(shares.map(({ group }) => group)).size === 1;
-  if (typeof point === "number" && !isOneGroup)
+): Promise<readonly (readonly Tenure[])[]> {
+  const sections = await tenuresIn(caller, layout, reachOf(caller, point, how));
+  const starts = sections.flat().filter(({ origin }) => origin !== undefined);
+  for (const { origin } of starts) if (origin?.cut) throw origin.cut;
+  if (typeof point === "number" && new Set(starts.map(({ group }) => group)).size > 1)
     throw new KvdError(failure("cross_shard", "not_applied", SEVERAL_GROUPS));
-  const entries = await Promise.all(
-    shares.map(async ({ start, end, ...routing }): Promise<readonly [GroupId, number]> => {
-      if (point !== undefined && !isTime(point)) return [routing.group, revisionIn(point, routing.group)];
-      const question = watchStart({ start, end }, point && wallMsOf(point, "the time"));
-      const { body } = await caller.ask({ kind: "replica", ...routing }, question, how).catch(throwMoved);
-      return [routing.group, body.next - 1];
-    }),
+  return sections;
+}
+
+function tenuresIn(caller: Caller, layout: Layout, reachOf: ReachOf): Promise<(readonly Tenure[])[]> {
+  return Promise.all(
+    layout.map(async (shares) =>
+      (await Promise.all(shares.map((share) => tenuresOf(caller.map.past, share, reachOf)))).flat(),
+    ),
   );
+}
+
+function reachOf(caller: Caller, point: PastPoint | undefined, how: RequestOptions): ReachOf {
+  if (point === undefined)
+    return async ({ start, end, ...routing }) => {
+      const { body } = await caller.ask(
+        { kind: "replica", ...routing },
+        watchStart({ start, end }, undefined),
+        how,
+      );
+      return { revision: body.next - 1 };
+    };
+  if (isTime(point)) return reachAt(caller, wallMsOf(point, "the time"), how);
+  // A group that the revisions do not name had none of the keys yet.
+  return ({ group }) =>
+    typeof point !== "number" && point[group] === undefined
+      ? undefined
+      : { revision: revisionIn(point, group) };
+}
+
+/** The revision of each group that held some of the keys at the tenures' start. */
+export function revisionsIn(tenures: readonly Tenure[]): Revisions {
+  const entries = tenures.flatMap(({ group, origin }) => (origin ? [[group, origin.revision] as const] : []));
+  const isOneGroup = new Set(tenures.map(({ group }) => group)).size === 1;
   return isOneGroup ? Math.max(...entries.map(([, revision]) => revision)) : Object.fromEntries(entries);
 }
 
-/** The first revision after a time in each group, or its oldest one if its history begins later. */
+/** Where a watch finds the changes of these tenures. */
+export function positionOf(tenures: readonly Tenure[]): WatchPosition {
+  return tenures.flatMap(({ start, end, scope, since, origin }) =>
+    origin ? { start, end, ...(scope && { scope }), from: since + 1 } : [],
+  );
+}
+
+/** The first revision after a point in the past, or after now, for each key. */
+export function positionAfter(
+  source: PastSource,
+  interval: KeyInterval,
+  point: PastPoint | undefined,
+  how: RequestOptions,
+): Promise<WatchPosition> {
+  return throughMoves(source.caller, how, async () =>
+    positionOf((await historyAt(source, await layoutOf(source, interval, how), point, how)).flat()),
+  );
+}
+
+/** The first revision after a time for each key, or its oldest one if its history begins later. */
 export function firstRetainedAfter(
   source: PastSource,
   interval: KeyInterval,
   atMs: number,
   how: RequestOptions,
 ): Promise<WatchPosition> {
-  const markOf = async (share: Share): Promise<Mark> => {
-    const { start, end, ...routing } = share;
-    try {
-      const { body } = await source.caller.ask({ kind: "replica", ...routing }, watchStart(share, atMs), how);
-      return { ...share, from: body.next };
-    } catch (error) {
-      const from = error instanceof KvdError && hasCode(error, "compacted") && error.failure.oldest;
-      if (!from) throw error;
-      return { ...share, from };
-    }
-  };
-  return throughMoves(source.caller, how, async () =>
-    Promise.all((await layoutOf(source, interval, how)).flat().map(markOf)),
+  const { caller } = source;
+  return throughMoves(caller, how, async () =>
+    positionOf(
+      (await tenuresIn(caller, await layoutOf(source, interval, how), reachAt(caller, atMs, how))).flat(),
+    ),
   );
 }
 
@@ -103,7 +153,7 @@ export function revisionIn(revisions: Revisions, group: GroupId): number {
   );
 }
 
-/** Waiting for the move would not help, because a shard's new owner does not have its history. */
+/** Waiting for the move would not help, because a diff has fixed its groups. */
 export function throwMoved(error: unknown): never {
   throw hasCode(error, "moved") ? new KvdError(failure("compacted", "not_applied", MOVED)) : error;
 }

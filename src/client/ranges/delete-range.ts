@@ -10,9 +10,9 @@ import { misuse, shown, validateOptions, wholeNumber } from "../arguments/misuse
 import { DELETE_RANGE_NAMES } from "../arguments/option-names.ts";
 import { refuseDroppedSafeguard } from "../arguments/safeguards.ts";
 import type { Caller } from "../calls/caller.ts";
-import type { ChangeOptions, DeleteRangeOptions, RequestOptions } from "../options.ts";
+import type { ChangeOptions, DeleteRangeOptions, RequestOptions, Revisions } from "../options.ts";
 import type { DeleteRangeReply } from "../replies.ts";
-import { revisionBefore, type SpreadDelete } from "./spread-delete.ts";
+import { type Guarded, revisionBefore, type SpreadDelete } from "./spread-delete.ts";
 
 /** The maximum fraction of the remaining timeout spent waiting for the last keys, so the response is not late. */
 const WAIT_PART = 0.8;
@@ -24,6 +24,12 @@ export interface DeleteSource {
   readonly spread: (options: RequestOptions) => SpreadDelete;
   /** A linearizable read. */
   readonly get: (key: Uint8Array, options: RequestOptions) => Promise<unknown>;
+  /** The first revision after `seen`, or after now, for each key. Undefined if the cluster cannot guard a delete with it yet. */
+  readonly after: (
+    interval: KeyInterval,
+    seen: Revisions | undefined,
+    options: RequestOptions,
+  ) => Promise<readonly Guarded[] | undefined>;
 }
 
 /** Deletes a range with a single command, or one per group. */
@@ -55,24 +61,33 @@ class RangeDelete {
   }
 
   async run(): Promise<DeleteRangeReply> {
-    const { expectedCount, stepKeys, fence, requestId, identity } = this.#options;
+    const { expectedCount, stepKeys, fence, requestId, identity, seen } = this.#options;
     const named = { ...(requestId && { requestId }), ...(identity && { identity }) };
     const isNamed = (requestId ?? identity) !== undefined;
+    const guards =
+      seen === undefined ? undefined : await this.#source.after(this.#interval, seen, this.#request());
+    const from = guards && Math.min(...guards.map((part) => part.from ?? 1));
     // A caller may retry such a delete under its request id, so every attempt by any release needs the same content.
     const isOneStep = expectedCount !== undefined || (this.#limit <= SLOT_KEYS_MAX && stepKeys === undefined);
     try {
-      const { kind: _, ...reply } = await (isOneStep ? this.#step(named) : this.#clear(named));
+      const { kind: _, ...reply } = await (isOneStep && !guards
+        ? this.#step(named)
+        : this.#clear(named, from));
       return { ...reply, before: revisionBefore(reply) };
     } catch (error) {
       // Fences and request IDs are scoped to a single group.
-      if (hasCode(error, "cross_shard") && !isNamed && fence === undefined) return this.#spread();
+      if (hasCode(error, "cross_shard") && !isNamed && fence === undefined) return this.#spread(guards);
       throw error;
     }
   }
 
-  async #clear(id: IdOptions) {
+  async #clear(id: IdOptions, createdBefore: number | undefined) {
     const options = this.#options;
-    const operation = clearOperation(this.#interval, { limit: this.#limit, stepKeys: options.stepKeys });
+    const operation = clearOperation(this.#interval, {
+      limit: createdBefore === undefined ? this.#limit : Number.POSITIVE_INFINITY,
+      stepKeys: options.stepKeys,
+      createdBefore,
+    });
     const { lastKey, ...reply } = await this.#source.caller.change<"clear-range">(
       () => fenced(operation, options),
       this.#request(id),
@@ -104,14 +119,17 @@ class RangeDelete {
     );
   }
 
-  async #spread(): Promise<DeleteRangeReply> {
+  async #spread(previewed: readonly Guarded[] | undefined): Promise<DeleteRangeReply> {
     const { expectedCount, stepKeys } = this.#options;
+    const isExact = expectedCount !== undefined && previewed === undefined;
+    const parts = isExact ? await this.#source.after(this.#interval, undefined, this.#request()) : previewed;
     const spread = this.#source.spread(this.#request());
     const reply = await spread
       .run(this.#interval, {
-        limit: this.#limit,
-        isExact: expectedCount !== undefined,
+        limit: previewed ? Number.POSITIVE_INFINITY : this.#limit,
+        isExact,
         stepKeys,
+        parts,
       })
       .catch((error: unknown) => {
         throw afterSteps(error, spread.count);

@@ -16,11 +16,18 @@ import type { Answered, DeleteRangeReply } from "../replies.ts";
 import type { Shards } from "../shards.ts";
 import { rangePage } from "./ranges.ts";
 
+/** A part of the range, which is not deleted if one of its keys was created at `from` or later. */
+export interface Guarded extends Section {
+  readonly from?: number | undefined;
+}
+
 export interface SpreadExtent {
   readonly limit: number;
-  /** Counts first, and fails if the count differs from `limit`. The check is not atomic. */
+  /** Counts first, and fails if the count differs from `limit`. */
   readonly isExact: boolean;
   readonly stepKeys: number | undefined;
+  /** The whole range, as of before its keys were counted. With these, only counted keys are deleted. */
+  readonly parts: readonly Guarded[] | undefined;
 }
 
 /** Deletes a range that spans multiple groups, using one command per group. */
@@ -51,7 +58,9 @@ export class SpreadDelete {
         : undefined;
       if (isExact && found !== undefined && found.count !== limit)
         throw new KvdError(wrongCount(found.count, limit));
-      await this.#delete({ start, end: found?.nextKey ?? end }, extent);
+      // A limit would hide a new key from the guard.
+      const unlimited = extent.parts && { limit: Number.POSITIVE_INFINITY };
+      await this.#delete({ start, end: found?.nextKey ?? end }, { ...extent, ...unlimited });
       const { revision, servedBy } = this.#last;
       // Keys written since the count may have used up the limit.
       const more =
@@ -94,22 +103,21 @@ export class SpreadDelete {
   }
 
   async #delete(interval: KeyInterval, extent: SpreadExtent): Promise<void> {
-    for (let left: readonly Section[] = [interval]; left.length > 0;) {
+    for (let left: readonly Guarded[] = extent.parts ?? [interval]; left.length > 0;) {
       const { map } = await this.#shards.view(this.#deadline.request);
-      const sections = left.flatMap((section) =>
-        section.scope === undefined ? sectionsOf(map.prefixes, section) : section,
+      const shares = left.flatMap(({ from, ...part }) =>
+        (part.scope === undefined ? sectionsOf(map.prefixes, part) : [part])
+          .flatMap((section) => sharesOf(map, section))
+          .map((share) => ({ ...share, from })),
       );
-      left = await this.#deleteShares(
-        sections.flatMap((section) => sharesOf(map, section)),
-        extent,
-      );
+      left = await this.#deleteShares(shares, extent);
       if (left.length > 0) await pause(this.#caller.timers, MOVED_RETRY_MS, this.#deadline.signal);
     }
   }
 
   /** Returns the parts to retry elsewhere. Commands are sent concurrently unless they depend on earlier counts. */
-  async #deleteShares(shares: readonly Share[], extent: SpreadExtent): Promise<Section[]> {
-    const sent: Promise<Section[]>[] = [];
+  async #deleteShares(shares: readonly (Share & Guarded)[], extent: SpreadExtent): Promise<Guarded[]> {
+    const sent: Promise<Guarded[]>[] = [];
     for (const share of shares) {
       sent.push(this.#deleteShare(share, extent));
       if (Number.isFinite(extent.limit)) await sent.at(-1);
@@ -118,10 +126,15 @@ export class SpreadDelete {
     return (await Promise.all(sent)).flat();
   }
 
-  async #deleteShare(share: Share, { limit, stepKeys }: SpreadExtent): Promise<Section[]> {
+  async #deleteShare(share: Share & Guarded, { limit, stepKeys }: SpreadExtent): Promise<Guarded[]> {
     if (this.count >= limit) return [];
-    const { group, scope } = share;
-    const extent = { limit: limit - this.count, stepKeys, scope: scope && encodeShape(SCOPE, scope) };
+    const { group, scope, from: createdBefore } = share;
+    const extent = {
+      limit: limit - this.count,
+      stepKeys,
+      createdBefore,
+      scope: scope && encodeShape(SCOPE, scope),
+    };
     try {
       const reply = await this.#caller
         .in(group)

@@ -1,4 +1,7 @@
+import { keyAfter } from "../../core/base/bytes.ts";
+import { hasCode } from "../../core/base/errors.ts";
 import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
+import type { EventItem } from "../../core/wire/reply-messages.ts";
 import { requestOptionsOf } from "../arguments/deadline.ts";
 import { consistencyOf, continuedFrom, readTarget } from "../arguments/freshness.ts";
 import { bytesOf } from "../arguments/key-bytes.ts";
@@ -6,10 +9,12 @@ import { wholeNumber } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import { atOf } from "../arguments/past.ts";
 import type { Caller } from "../calls/caller.ts";
+import { sectionsOf, sharesOf } from "../calls/sections.ts";
 import { atKey } from "../calls/target.ts";
-import type { Bytes, HistoryOptions } from "../options.ts";
+import type { Bytes, HistoryOptions, RequestOptions } from "../options.ts";
 import type { KeyChange } from "../replies.ts";
 import { revisionAt } from "./revision-at.ts";
+import { changesIn, isArrival, reachAt, type Tenure, tenuresOf } from "./tenures.ts";
 import { changeOf } from "./watch-poll.ts";
 
 /** Iterates over a key's changes, newest first. Throws synchronously for an invalid key or unknown option. */
@@ -23,7 +28,66 @@ async function* walk(
   key: Uint8Array,
   options: HistoryOptions,
 ): AsyncGenerator<KeyChange, void, undefined> {
-  const limit = options.limit === undefined ? Number.POSITIVE_INFINITY : wholeNumber(options.limit, "limit");
+  let left = options.limit === undefined ? Number.POSITIVE_INFINITY : wholeNumber(options.limit, "limit");
+  let tooOld: unknown;
+  try {
+    for await (const change of sinceArrival(caller, key, left, options)) {
+      yield change;
+      left--;
+    }
+  } catch (error) {
+    // The requested end may precede the key's arrival in its group.
+    if (!hasCode(error, "compacted")) throw error;
+    tooOld = error;
+  }
+  const former = left === 0 ? [] : await formerTenures(caller, key, requestOptionsOf(options));
+  const { atMs = Number.POSITIVE_INFINITY } = atOf(options, "before");
+  const isWanted = (change: KeyChange): boolean =>
+    change.revision < (options.before || Number.POSITIVE_INFINITY) && (change.time?.getTime() ?? 0) <= atMs;
+  for (const tenure of former) {
+    let changes: KeyChange[] = [];
+    if (left === 0) return;
+    for await (const page of changesIn(caller, tenure, requestOptionsOf(options))) {
+      changes.push(...page.map(inEffect).filter(isWanted));
+      if (changes.length > left) changes = changes.slice(-left);
+    }
+    yield* changes.toReversed();
+    left -= changes.length;
+    if (changes.length > 0) tooOld = undefined;
+  }
+  if (tooOld !== undefined && former.at(-1)?.origin?.revision !== 0) throw tooOld;
+}
+
+/** The key's retained tenures in other groups, the latest first. */
+async function formerTenures(
+  caller: Caller,
+  key: Uint8Array,
+  how: RequestOptions,
+): Promise<readonly Tenure[]> {
+  const { map } = caller;
+  const [share] = sectionsOf(map.prefixes, { start: key, end: keyAfter(key) }).flatMap((one) =>
+    sharesOf(map, one),
+  );
+  if (share === undefined || !map.past.some((move) => isArrival(move, share))) return [];
+  const tenures = await tenuresOf(map.past, share, reachAt(caller, 1, how));
+  return tenures.filter(({ since, until }) => until !== undefined && since < until);
+}
+
+/** A key's history shows a late removal at the revision of its range delete. */
+function inEffect({ effectiveRevision, effectiveMs, ...item }: EventItem): KeyChange {
+  return changeOf(
+    effectiveRevision === undefined
+      ? item
+      : { ...item, revision: effectiveRevision, wallMs: effectiveMs ?? 0 },
+  );
+}
+
+async function* sinceArrival(
+  caller: Caller,
+  key: Uint8Array,
+  limit: number,
+  options: HistoryOptions,
+): AsyncGenerator<KeyChange, void, undefined> {
   let before = options.before === undefined ? 0 : wholeNumber(options.before, "before");
   const { atMs } = atOf(options, "before");
   let consistency = consistencyOf(options, READ_NAMES.history);

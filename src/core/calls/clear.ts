@@ -9,7 +9,21 @@ export function clearOperation(
     limit,
     stepKeys = TXN_KEYS_MAX,
     scope,
-  }: { limit: number; stepKeys?: number | undefined; scope?: Uint8Array | undefined },
+    createdBefore,
+  }: {
+    limit: number;
+    stepKeys?: number | undefined;
+    scope?: Uint8Array | undefined;
+    createdBefore?: number | undefined;
+  },
 ): OperationOf<"clear-range"> {
-  return { kind: "clear-range", start, end, limit: Number.isFinite(limit) ? limit : 0, stepKeys, scope };
+  return {
+    kind: "clear-range",
+    start,
+    end,
+    limit: Number.isFinite(limit) ? limit : 0,
+    stepKeys,
+    scope,
+    ...(createdBefore && { createdBefore }),
+  };
 }

@@ -289,8 +289,11 @@ export interface WatchRequest extends Routing {
   readonly skip: number;
   /** For the etcd listener: the node may push each new change as a part of the page, until the page is full or the wait is over. */
   readonly inParts?: true;
-  /** Whether events include the previous record. */
+  /** With `atMs`: asks for the group's revision, also if it does not serve these keys, or did not then. */
+  readonly ofGroup?: true;
+  /** Whether events include the previous record, and what is left of its TTL. */
   readonly previous: boolean;
+  readonly previousTtl?: true;
   /** An exact limit on events and an approximate limit on bytes. */
   readonly limit: number;
   readonly bytesMax: number;

@@ -120,6 +120,8 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
     waitMs: amount("wait"),
     consistency: CONSISTENCY,
     inParts: FLAG,
+    ofGroup: FLAG,
+    previousTtl: FLAG,
   }),
   // A principal with a prefix sees only its own leases: see `leaseOwner`.
   leases: declared(TYPE.leasesRequest, kvd.LeasesRequest, strangerRefusal, {

@@ -1,13 +1,15 @@
 // The cluster's backup covers the time before the retained history. It has full backups and every change in between, but a change
 // lacks the value that it replaced. So a reader starts at a full backup, and remembers the last value of each key.
+
 import { tmpdir } from "node:os";
 import type { RecordSource } from "../../client/options.ts";
 import { nextRevisionOf, type WatchPosition } from "../../client/watches/watch-position.ts";
 import { watchedInterval } from "../../client/watches/watches.ts";
-import { toHex } from "../../core/base/bytes.ts";
+import { EMPTY_BYTES, toHex } from "../../core/base/bytes.ts";
 import type { Job } from "../../core/base/job.ts";
 import { shareLineage } from "../../core/base/lineage.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
+import type { KeyRecord } from "../../core/kv/key-record.ts";
 import { keyText } from "../../core/kv/key-text.ts";
 import { visibleRow } from "../../node/storage/format/visible-row.ts";
 import { openSnapshotSource } from "../../node/storage/snapshots/snapshot-source.ts";
@@ -25,7 +27,15 @@ import { chooseSeries } from "../backup/restore/history-choice.ts";
 import { ReplayedState } from "../backup/restore/replayed-state.ts";
 import { planRestore, restorePointMsOf } from "../backup/restore/restore-plan.ts";
 import { ScratchFile } from "../migration/snapshot/scratch-file.ts";
-import type { Keys, OldState, Taker, Window, Write } from "./writes.ts";
+import {
+  type Keys,
+  type OldState,
+  selectionOf,
+  type Taker,
+  valuesOf,
+  type Window,
+  type Write,
+} from "./writes.ts";
 
 /** Returns the private keys for decrypting a backup. */
 export type AskIdentities = (path: string) => Promise<readonly string[]>;
@@ -56,9 +66,9 @@ export async function findBackup(
 }
 
 /** The backup in this directory, or why it has none. */
-export function openBackup(path: string, ask: AskIdentities): DirectoryBackup | string {
+function openBackup(path: string, ask: AskIdentities): DirectoryBackup | string {
   try {
-    return new DirectoryBackup(path, ask);
+    return new DirectoryBackup(BackupDirectory.existing(path), ask);
   } catch (error) {
     if (!(error instanceof ProgramError)) throw error;
     const { code } = (error.cause ?? {}) as NodeJS.ErrnoException;
@@ -88,10 +98,11 @@ export class DirectoryBackup {
   readonly #ask: AskIdentities;
 
   /** Throws a ProgramError if the directory has no backup, or histories that cannot be ordered. */
-  constructor(path: string, ask: AskIdentities) {
+  constructor(directory: BackupDirectory, ask: AskIdentities) {
+    const { path } = directory;
     this.path = path;
     this.#ask = ask;
-    this.#directory = BackupDirectory.existing(path);
+    this.#directory = directory;
     this.#stretches = stretchesOf(chooseSeries(this.#directory, {}, () => undefined));
     const [first, last] = [this.#stretches.at(-1)?.[0]?.full, this.#stretches.at(-1)?.at(-1)?.last];
     if (first === undefined || last === undefined)
@@ -113,8 +124,9 @@ export class DirectoryBackup {
    * `restored` if a restore lies between this backup and the cluster. The backup's cluster may have run on, so their changes can differ.
    * A backup that is ahead is of a later cluster, or of one that was recreated from its node files.
    */
-  async relationTo({ client, root: prefix, signal }: Keys): Promise<"own" | "restored" | "foreign"> {
-    const revision = await client.revisions({ prefix, signal });
+  async relationTo(keys: Keys): Promise<"own" | "restored" | "foreign"> {
+    const { client, root: prefix, signal } = keys;
+    const revision = await client.revisions({ ...selectionOf(keys), signal });
     const next = nextRevisionOf(this.marks, watchedInterval({ prefix }).start);
     if (typeof revision === "number" && next > revision + 1) return "foreign";
     if (this.#clusterId === toHex(client.clusterId)) return "own";
@@ -196,7 +208,7 @@ class Replay {
   readonly #reading: Reading;
   readonly #window: Window;
   readonly #scratch: ScratchFile;
-  readonly #spans = new Map<string, readonly [offset: number, length: number, revision: number]>();
+  readonly #spans = new Map<string, readonly [offset: number, length: number, head: KeyRecord]>();
   #flushedBytes = 0;
 
   constructor(reading: Reading, window: Window, scratch: ScratchFile) {
@@ -217,8 +229,7 @@ class Replay {
         for (const stored of page) {
           const row =
             stored.table === "keys" ? visibleRow(crypto, source.manifest.machine, stored) : undefined;
-          if (row?.table === "keys" && this.#window.wants(row.key))
-            await this.#set(row.key, row.record?.modRevision ?? 0, row.record?.value);
+          if (row?.table === "keys" && this.#window.wants(row.key)) await this.#set(row.key, row.record);
         }
       }
     });
@@ -244,14 +255,15 @@ class Replay {
     const { sinceMs, untilMs = Number.POSITIVE_INFINITY, wants } = this.#window;
     const writes: Write[] = [];
     for (const { key, revision, timeMs, author, put } of changes.filter(({ key }) => wants(key))) {
-      const [offset, length = 0, known = 0] = this.#spans.get(keyText(key)) ?? [];
+      const [offset = 0, length = 0, head] = this.#spans.get(keyText(key)) ?? [];
       // The full backup includes changes made while it was being taken.
-      if (known >= revision) continue;
+      if ((head?.modRevision ?? 0) >= revision) continue;
+      const record = put && { ...put, modRevision: revision };
       if (timeMs >= sinceMs && timeMs <= untilMs) {
-        const previous = offset === undefined ? undefined : await this.#read(offset, length);
-        writes.push({ key, revision, time: new Date(timeMs), author, value: put?.value, previous });
+        const previous = head && { ...head, value: await this.#read(offset, length) };
+        writes.push({ key, revision, time: new Date(timeMs), author, ...valuesOf(record, previous) });
       }
-      await this.#set(key, revision, put?.value);
+      await this.#set(key, record);
     }
     return writes;
   }
@@ -264,13 +276,9 @@ class Replay {
     return this.#scratch.read(offset, length);
   }
 
-  async #set(key: Uint8Array, revision: number, value: Uint8Array | undefined): Promise<void> {
-    if (value === undefined) this.#spans.delete(keyText(key));
-    else
-      this.#spans.set(keyText(key), [
-        await this.#scratch.append(new Uint8Array(value)),
-        value.length,
-        revision,
-      ]);
+  async #set(key: Uint8Array, record: KeyRecord | undefined): Promise<void> {
+    if (record === undefined) return void this.#spans.delete(keyText(key));
+    const offset = await this.#scratch.append(new Uint8Array(record.value));
+    this.#spans.set(keyText(key), [offset, record.value.length, { ...record, value: EMPTY_BYTES }]);
   }
 }

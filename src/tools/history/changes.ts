@@ -2,6 +2,7 @@
 // has no gap since the history's start, it is read to its end, because that start advances meanwhile. Otherwise the history
 // takes over at its start. They meet at a revision, because a time cannot separate the changes of one millisecond.
 // A watch reads the history, because it also follows the shards of a prefix through their groups.
+
 import type { WatchOptions } from "../../client/options.ts";
 import { Watch } from "../../client/watches/watch.ts";
 import { formatCursor } from "../../client/watches/watch-cursor.ts";
@@ -11,19 +12,18 @@ import { compareBytes } from "../../core/base/bytes.ts";
 import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { locate } from "../../core/kv/shards/location.ts";
-import { SystemClock } from "../../system/io/system-clock.ts";
 import { isBefore } from "../backup/format/positions.ts";
 import { areMarksPast } from "../backup/run/change-feed.ts";
 import type { DirectoryBackup } from "./backup.ts";
-import { type Keys, type Taker, type Window, writeOf } from "./writes.ts";
+import { clusterTimeOf } from "./cluster-time.ts";
+import { type Keys, selectionOf, type Taker, type Window, writeOf } from "./writes.ts";
 
 /** Only a response without changes shows that a watch has reached the present. */
 const WAIT_MS = 20;
 const PAGE_WRITES = 256;
 /** The start of the history can advance between finding it and reading from it. */
 const ATTEMPTS_MAX = 5;
-const OUTRUN =
-  "the history keeps being compacted, or this machine's clock is behind; check it, and try again";
+const OUTRUN = "the history keeps being compacted; try again";
 
 /** A time whose changes are missing. The bounds are inclusive. */
 export interface Gap {
@@ -55,10 +55,11 @@ export async function visitChanges(
 ): Promise<readonly Gap[]> {
   const read = (start: Start, saved: WatchPosition = []) => readHistory(keys, { start, saved, period }, take);
   if ((await read({ at: new Date(period.sinceMs - 1) })) || (await read({ from: 1 }))) return [];
-  const { backup, isOwn } = (await openBackup()) ?? {};
+  const oldest = await historyStart(keys, period.sinceMs);
+  // A watch cannot start at a time before a shard moved, although its former group has the changes.
+  const { backup, isOwn } = (oldest.fromMs < period.sinceMs ? undefined : await openBackup()) ?? {};
   // A backup from before a restore cannot vouch for what this cluster did.
   const own = isOwn ? backup : undefined;
-  const oldest = await historyStart(keys, period.sinceMs);
   const isCovered = own !== undefined && (await beginsBy(keys, own, oldest));
   const handover = isCovered ? { marks: own.marks, fromMs: own.untilMs } : oldest;
   const untilMs = isCovered ? period.untilMs : Math.min(period.untilMs, oldest.fromMs);
@@ -70,7 +71,7 @@ export async function visitChanges(
     for (const { time } of left) beforeLeftMs = Math.min(beforeLeftMs, (time?.getTime() ?? 0) - 1);
     return take(saved);
   });
-  const interval = watchedInterval({ prefix: keys.root });
+  const interval = watchedInterval(selectionOf(keys));
   let start = handover;
   for (let attempt = 0; !(await read(startAt(start.marks, interval), handover.marks)); attempt++) {
     if (attempt === ATTEMPTS_MAX) throw new KvdError(failure("compacted", "not_applied", OUTRUN));
@@ -83,29 +84,29 @@ export async function visitChanges(
 }
 
 /** Whether the backup has no gap since the history's start. With shards, some groups retain changes from before that time. */
-async function beginsBy(
-  { client, root, signal }: Keys,
-  { fromMs }: DirectoryBackup,
-  oldest: Handover,
-): Promise<boolean> {
+async function beginsBy(keys: Keys, { fromMs }: DirectoryBackup, oldest: Handover): Promise<boolean> {
   if (fromMs > oldest.fromMs) return false;
-  return areMarksPast(oldest.marks, await client.firstRetainedAfter(root, fromMs, { signal }));
+  return areMarksPast(
+    oldest.marks,
+    await keys.client.firstRetainedAfter(selectionOf(keys), fromMs, { signal: keys.signal }),
+  );
 }
 
 /** False if the history no longer has the start. Changes before `saved` are left out. */
 async function readHistory(
-  { client, root: prefix, signal, onProgress }: Keys,
+  keys: Keys,
   { start, saved, period }: { readonly start: Start; readonly saved: WatchPosition; readonly period: Period },
   take: Taker,
 ): Promise<boolean> {
-  const present = client.watch({ prefix, signal });
+  const { client, signal, onProgress } = keys;
+  const present = client.watch({ ...selectionOf(keys), signal });
   await present.started.finally(() => present.close());
   const { marks: end } = Watch.cursorOf(present);
   const onOutage = (error: Error): never => {
     throw error;
   };
   const watch = client.watch({
-    prefix,
+    ...selectionOf(keys),
     ...start,
     previous: true,
     progress: true,
@@ -121,6 +122,7 @@ async function readHistory(
       if (isBeyond && areMarksPast(Watch.cursorOf(watch).marks, end)) break;
       if (event.kind === "progress" || isBeyond) continue;
       const write = writeOf(event);
+      if (write.revision > (period.last ?? write.revision)) break;
       const timeMs = write.time?.getTime() ?? period.sinceMs;
       const isSaved = saved.length > 0 && isBefore(event, saved);
       if (!isSaved && timeMs >= period.sinceMs && timeMs <= period.untilMs && period.wants(write.key))
@@ -157,14 +159,15 @@ function startAt(position: WatchPosition, { start, end }: KeyInterval): Start {
  * The oldest retained changes of the period, and the earliest time that every group of these keys can read. Only an error
  * message names a group's time, so a search finds it.
  */
-async function historyStart({ client, root: prefix, signal }: Keys, sinceMs: number): Promise<Handover> {
-  const marks = await client.firstRetainedAfter(prefix, sinceMs - 1, { signal });
+async function historyStart(keys: Keys, sinceMs: number): Promise<Handover> {
+  const { client, signal } = keys;
+  const marks = await client.firstRetainedAfter(selectionOf(keys), sinceMs - 1, { signal });
   const isReadable = (timeMs: number): Promise<boolean> =>
-    client.revisions({ prefix, at: new Date(timeMs), signal }).then(
+    client.revisions({ ...selectionOf(keys), at: new Date(timeMs), signal }).then(
       () => true,
       (error: unknown) => (hasCode(error, "compacted") ? false : Promise.reject(error)),
     );
-  let [low, high] = [sinceMs - 1, new SystemClock().wallMs()];
+  let [low, high] = [sinceMs - 2, +(await clusterTimeOf(client))];
   while (high - low > 1) {
     const middle = Math.floor((low + high) / 2);
     if (await isReadable(middle)) high = middle;

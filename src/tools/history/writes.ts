@@ -1,13 +1,20 @@
 import type { Client } from "../../client/client.ts";
-import type { Bytes, RecordSource, Revisions } from "../../client/options.ts";
+import type { Bytes, KeysOptions, RecordSource, Revisions } from "../../client/options.ts";
 import type { KeyChange, WatchEvent } from "../../client/replies.ts";
 import { pointOfChange } from "../../client/watches/watch-poll.ts";
 import type { Job } from "../../core/base/job.ts";
+import type { KeyRecord } from "../../core/kv/key-record.ts";
 
 /** The keys of a prefix in a running cluster, and the job that reads them. */
 export interface Keys extends Job {
   readonly client: Client;
   readonly root: Bytes;
+  /** Whether the root is a single key instead. */
+  readonly isOneKey?: boolean;
+}
+
+export function selectionOf({ root, isOneKey }: Keys): KeysOptions {
+  return isOneKey ? { key: root } : { prefix: root };
 }
 
 /** One put or delete, from the history or from a backup. */
@@ -15,6 +22,8 @@ export interface Write extends Pick<KeyChange, "key" | "revision" | "time" | "au
   /** Undefined for a delete. */
   readonly value: Uint8Array | undefined;
   readonly previous: Uint8Array | undefined;
+  /** The whole records of these values. */
+  readonly records?: { readonly value: KeyRecord | undefined; readonly previous: KeyRecord | undefined };
 }
 
 /** A filter for writes. The bounds are inclusive. */
@@ -39,6 +48,13 @@ export interface OldState {
 export function writeOf(change: Exclude<WatchEvent, { kind: "progress" }>): Write {
   const { key, author, previous } = change;
   const { revision, time } = pointOfChange(change);
-  const value = change.kind === "put" ? change.record.value : undefined;
-  return { key, revision, time, author, value, previous: previous?.value };
+  const record = change.kind === "put" ? change.record : undefined;
+  return { key, revision, time, author, ...valuesOf(record, previous) };
+}
+
+export function valuesOf(
+  value: KeyRecord | undefined,
+  previous: KeyRecord | undefined,
+): Pick<Write, "value" | "previous" | "records"> {
+  return { value: value?.value, previous: previous?.value, records: { value, previous } };
 }

@@ -15,7 +15,14 @@ function sourceOf(change: Change, parts: Partial<DeleteSource>): DeleteSource {
     throw new Error("this was not expected");
   };
   const caller = { timeoutMs: 1_000, change } as DeleteSource["caller"];
-  return { spread: unexpected, get: unexpected, nowMs: () => 0, caller, ...parts };
+  return {
+    spread: unexpected,
+    get: unexpected,
+    after: async () => undefined,
+    nowMs: () => 0,
+    caller,
+    ...parts,
+  };
 }
 
 /** A cluster with `keys` keys. */

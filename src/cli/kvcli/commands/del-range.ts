@@ -4,10 +4,9 @@ import type { DeleteRangeOptions, IntervalOptions, Revisions } from "../../../cl
 import type { DeleteRangeReply } from "../../../client/replies.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
-import { usageError } from "../../../core/base/program-error.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Arguments, Run } from "../../shared/program/command.ts";
-import { ConfirmedChangeError } from "../../shared/program/error-report.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { print } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
@@ -46,6 +45,8 @@ interface RangeSummary {
   readonly count: number;
   readonly first: Uint8Array | undefined;
   readonly last: Uint8Array | undefined;
+  /** The first key beyond the limit. */
+  readonly nextKey?: Uint8Array;
 }
 
 export function namesRange(args: Arguments): boolean {
@@ -133,30 +134,37 @@ async function held(client: Client, options: DeleteRangeOptions): Promise<RangeS
   let first: Uint8Array | undefined;
   let last: Uint8Array | undefined;
   for await (const { key } of client.scan({ ...interval, keysOnly: true })) {
+    if (count >= limit) return { count, first, last, nextKey: key };
     first ??= key;
     last = key;
     count++;
-    if (count >= limit) break;
   }
   return { count, first, last };
 }
 
-/** Prompts for confirmation, and uses the confirmed count as a guard if the range fits in one request. */
+/** Prompts for confirmation, and deletes no key that the preview lacked. */
 async function deleteConfirmed(
   run: Run,
   client: Client,
-  options: DeleteRangeOptions,
+  { prefix, start = "", end, limit, ...options }: DeleteRangeOptions,
 ): Promise<DeleteRangeReply> {
-  const found = await held(client, options);
+  const whole = prefix === undefined ? { start, ...(end && { end }) } : { prefix };
+  const seen = await client.revisions(whole);
+  const found = await held(client, { ...whole, ...(limit && { limit }) });
   await demandYes(run.terminal, `delete ${describe(found)}?`, "nothing was deleted");
-  // A retry must be identical to the first attempt, whatever the range holds now.
-  const hasGuard = (options.limit ?? options.requestId) === undefined && found.count <= SLOT_KEYS_MAX;
-  const words = hasGuard ? ["--expect-count", `${found.count}`] : ["--yes"];
-  return client
-    .deleteRange(hasGuard ? { ...options, expectedCount: found.count } : options)
-    .catch((error: unknown) => {
-      throw error instanceof KvdError ? new ConfirmedChangeError(error, words) : error;
-    });
+  const shown = found.nextKey === undefined ? whole : { start: prefix ?? start, end: found.nextKey };
+  const counted = found.count <= SLOT_KEYS_MAX && { expectedCount: found.count };
+  try {
+    const reply = await client.deleteRange({ ...options, ...shown, seen, ...counted });
+    return { ...reply, more: found.nextKey !== undefined };
+  } catch (error) {
+    if (!(error instanceof KvdError) || error.requestId === undefined || error.failure.outcome !== "unknown")
+      throw error;
+    // The request id would not help, because another preview gives another request.
+    const { code, outcome } = error.failure;
+    const message = `outcome unknown: ${error.message}; repeat the command to see what is left`;
+    throw new ProgramError(message, { reason: "unknown", code, details: { outcome }, cause: error });
+  }
 }
 
 function dryRun(found: RangeSummary): Result {

@@ -1,3 +1,4 @@
+import { BackupDirectory } from "../../../tools/backup/format/backup-directory.ts";
 import { knownDirectories } from "../../../tools/backup/known-directories.ts";
 import { DirectoryBackup, findBackup } from "../../../tools/history/backup.ts";
 import { type Past, pastOf } from "../../../tools/kube/past/history.ts";
@@ -13,7 +14,7 @@ export function pastFor(run: KubeRun): Promise<Past> {
     const backup =
       path === undefined
         ? await findBackup(cluster, knownDirectories(run.terminal.environment), ask)
-        : new DirectoryBackup(path, ask);
+        : new DirectoryBackup(BackupDirectory.existing(path), ask);
     return pastOf(cluster, backup, +(await clusterTime(run)));
   });
 }

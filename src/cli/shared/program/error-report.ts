@@ -34,16 +34,6 @@ export class Interrupted extends ProgramError {
   }
 }
 
-/** A change that depended on interactive confirmation. A retry must pass these arguments instead. */
-export class ConfirmedChangeError extends KvdError {
-  readonly words: readonly string[];
-
-  constructor({ failure, requestId }: KvdError, words: readonly string[]) {
-    super(failure, requestId);
-    this.words = words;
-  }
-}
-
 /** Reports the error on stderr and returns its exit code. */
 export function reportError(program: CommandTree, error: unknown, { argv, terminal }: Reported): ExitCode {
   const explained = explainError(program, error, argv);
@@ -95,10 +85,7 @@ function explainFailure(program: CommandTree, error: KvdError, argv: readonly st
   if (!retryable) return { exitCode, message: `${caveat}; ${READ_AGAIN}`, json };
   if (!takesRequestIds(program.commands))
     return { exitCode, message: `${caveat}; check whether it took effect before retrying`, json };
-  const answer = error instanceof ConfirmedChangeError ? error.words : [];
-  const again = [program.name, ...withOptions(argv, { "request-id": requestId }, answer).map(quoteWord)].join(
-    " ",
-  );
+  const again = [program.name, ...withOptions(argv, { "request-id": requestId }).map(quoteWord)].join(" ");
   return { exitCode, message: `${caveat}; retry safely with: ${again}`, json };
 }
 
@@ -110,7 +97,6 @@ function takesRequestIds(commands: readonly Command[] = []): boolean {
 export function withOptions(
   argv: readonly string[],
   options: Readonly<Record<string, string>>,
-  others: readonly string[] = [],
 ): readonly string[] {
   const added = Object.entries(options).map(([name, value]) => [`--${name}`, value]);
   const kept: string[] = [];
@@ -120,7 +106,7 @@ export function withOptions(
     else if (!added.some(([flag]) => word.startsWith(`${flag}=`))) kept.push(word);
   }
   const end = kept.indexOf("--");
-  kept.splice(end === -1 ? kept.length : end, 0, ...others, ...added.flat());
+  kept.splice(end === -1 ? kept.length : end, 0, ...added.flat());
   return kept;
 }
 

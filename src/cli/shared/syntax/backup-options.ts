@@ -80,7 +80,7 @@ export interface Restoring {
 }
 
 /** Calls `use` with the backup in a directory or on a remote. An existing path is local even if it has a colon. */
-async function withBackup<Result>(
+export async function withBackup<Result>(
   { terminal }: Run,
   { path, job, beside }: Pick<Restoring, "path" | "job" | "beside">,
   use: (directory: BackupDirectory) => Promise<Result>,

@@ -1,6 +1,7 @@
 import type { Options } from "yargs";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { pointInTimeOf, TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
+import { clusterTimeOf } from "../../../tools/history/cluster-time.ts";
 import type { Run } from "../program/command.ts";
 import { withClient } from "../session/session.ts";
 
@@ -9,24 +10,12 @@ export const AT_OPTION: Readonly<Record<string, Options>> = {
 };
 
 const YEAR_MS = 366 * 24 * 3_600_000;
-const NODE_MS = 1_000;
 
 /** So that all times of one command count from the same instant. */
 const CLUSTER_TIMES = new WeakMap<Run["args"], Promise<Date>>();
 
-/** The time by the leader's clock, which stamps the changes. A read may need no leader, so any node's is second best. */
 export function clusterTime(run: Run): Promise<Date> {
-  return CLUSTER_TIMES.getOrInsertComputed(run.args, () =>
-    withClient(run, async (client) => {
-      const { servedBy } = await client.ping();
-      const statusOf = async (name: string | undefined) => {
-        const member = client.members.find((one) => one.name === name);
-        return member && client.status(member, { timeoutMs: NODE_MS }).catch(() => undefined);
-      };
-      const { measures } = (await statusOf(client.leader)) ?? (await statusOf(servedBy)) ?? {};
-      return new Date(measures?.wallMs ?? Date.now());
-    }),
-  );
+  return CLUSTER_TIMES.getOrInsertComputed(run.args, () => withClient(run, clusterTimeOf));
 }
 
 /** Parses an optional time. An age such as `10m` counts back from `clock`, which is read only for a relative time. */

@@ -1,5 +1,6 @@
 import { concatBytes, copyBytes } from "../../base/bytes.ts";
-import { type Failure, STILL_DELETING } from "../../base/errors.ts";
+import { CLUSTER_0_14, CLUSTER_FLOOR } from "../../base/cluster-version.ts";
+import { conditionFailed, type Failure, STILL_DELETING } from "../../base/errors.ts";
 import { SLOT_KEYS_MAX, TXN_DELETED_BYTES_MAX, TXN_KEYS_MAX } from "../../base/limits.ts";
 import { decodeShape } from "../../base/shape.ts";
 import { isOneKey } from "../access/key-access.ts";
@@ -16,6 +17,7 @@ import { operation } from "./operation.ts";
 import { READS_NO_VALUE } from "./value-cost.ts";
 
 const ZERO_BYTE = new Uint8Array(1);
+const NEW_KEY = "a key was created in the range after its keys were counted";
 
 /**
  * Deletes a range of any size. It counts the keys, and removes them at one revision if there are at most `stepKeys`. A larger
@@ -38,10 +40,13 @@ export const clearRange = operation({
     // Restricts the delete to these shards, as an encoded `Scope`.
     scope: field("bytesIfAny", 8, "shards"),
   },
-  options: { fence: fence(6) },
+  // `createdBefore`: nothing is deleted if one of the keys was created at this revision or later. Releases before 0.14.0
+  // skip that field, so a client sends it only after it has seen the cluster version.
+  options: { fence: fence(6), createdBefore: field("positiveIfAny", 10, "revision") },
   // `more`: the range has keys beyond the limit. `lastKey`: if a clearing continues, the key that it removes last.
   result: { count: count(12, "count"), more: flag(13), lastKey: field("bytesIfAny", 62, "last key") },
   invalidReason: (operation) => invalidRangeReason(operation),
+  versionNeeded: ({ createdBefore }) => (createdBefore === undefined ? CLUSTER_FLOOR : CLUSTER_0_14),
   access: ({ start, end }) => [{ access: "write", start, end }],
   changedKeysMax: ({ limit, scope }) =>
     limit === 0 || scope !== undefined ? SLOT_KEYS_MAX : Math.min(limit, SLOT_KEYS_MAX),
@@ -56,7 +61,9 @@ export const clearRange = operation({
     const scope = operation.scope && decodeShape(SCOPE, copyBytes(operation.scope));
     if (typeof scope === "string")
       return { kind: "failure", failure: badRequest(`the shards are malformed: ${scope}`) };
-    const { first, count, last, more } = yield* countKeys({ ...operation, scope }, draft);
+    const { first, count, last, more, newest } = yield* countKeys({ ...operation, scope }, draft);
+    if (newest >= (operation.createdBefore ?? Number.POSITIVE_INFINITY))
+      return { kind: "failure", failure: conditionFailed({ kind: "revision", revision: newest }, NEW_KEY) };
     const isWhole = first.length === count;
     // All other requests wait for this slot, so it removes no more keys than a later step would.
     const now = isWhole ? first : first.slice(0, SLOT_KEYS_MAX);
@@ -77,11 +84,13 @@ interface CountedRange extends KeyInterval {
   readonly limit: number;
   readonly stepKeys: number;
   readonly scope: Scope | undefined;
+  readonly createdBefore?: number | undefined;
 }
 
 /** Counts the keys to delete, and collects as many as fit in one revision. */
 function* countKeys(asked: CountedRange, draft: Draft) {
-  const { limit, stepKeys } = asked;
+  const { limit, stepKeys, createdBefore } = asked;
+  if (createdBefore !== undefined) return yield* walkKeys(asked, draft);
   const { keys, start } = yield* passOver(asked, draft);
   if (keys <= stepKeys) return yield* walkKeys(asked, draft);
   const { first } = yield* walkKeys({ ...asked, limit: Math.min(stepKeys, SLOT_KEYS_MAX) }, draft);
@@ -106,22 +115,29 @@ function* passOver({ start, end, limit, stepKeys, scope }: CountedRange, draft: 
   return passed;
 }
 
-/** Like `countKeys`, but visits every key. */
+/** Like `countKeys`, but visits every key. `newest` is the last revision that created one. */
 function* walkKeys({ limit, stepKeys, scope, ...interval }: CountedRange, draft: Draft) {
-  const found = { first: [] as FoundKey[], count: 0, last: undefined as Uint8Array | undefined, more: false };
+  const found = {
+    first: [] as FoundKey[],
+    count: 0,
+    last: undefined as Uint8Array | undefined,
+    more: false,
+    newest: 0,
+  };
   let keyBytes = 0;
   for (const item of draft.scanHeads(interval)) {
     if (item === undefined) {
       yield undefined;
       continue;
     }
-    const [key, { modRevision }] = item;
+    const [key, { createRevision, modRevision }] = item;
     if (scope !== undefined && !isInScope(key, scope)) continue;
     if (limit > 0 && found.count === limit) return { ...found, more: true };
     keyBytes += key.length;
     if (++found.count <= stepKeys && keyBytes <= TXN_DELETED_BYTES_MAX)
       found.first.push({ key, modRevision });
     found.last = key;
+    found.newest = Math.max(found.newest, createRevision);
   }
   return found;
 }

@@ -123,7 +123,11 @@ function rangeAnswer(request: RangeRequest, source: PastAnswerSource): PastAnswe
  * How long a replaced record would still live by its own TTL: 0 once that has passed, and Infinity if it had none.
  * Before format 26, only the put of a record has its TTL, so this is undefined if that put is compacted or in another group.
  */
-function replacedLeftMs(record: KeyRecord, next: ChangeRecord, source: PastAnswerSource): number | undefined {
+export function replacedLeftMs(
+  record: KeyRecord,
+  next: ChangeRecord,
+  source: Pick<PastAnswerSource, "machine" | "events" | "clock">,
+): number | undefined {
   const { machine, events, clock } = source;
   const leftUntil = (expiryMs: number): number =>
     expiryMs === NO_EXPIRY_MS ? Number.POSITIVE_INFINITY : Math.max(0, Math.ceil(expiryMs - clock.wallMs()));

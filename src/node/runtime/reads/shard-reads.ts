@@ -131,6 +131,7 @@ function heldBefore({ held, group }: OwnedShards, prefix: Uint8Array, later: rea
 }
 
 function keysRead(request: ReadRequest): KeyInterval | undefined {
+  if (request.kind === "watch" && request.ofGroup && request.from === 0) return undefined;
   if ("key" in request) return keyAccess("read", request.key);
   return "start" in request ? request : undefined;
 }

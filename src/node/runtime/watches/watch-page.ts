@@ -1,9 +1,11 @@
 import type { Bounds } from "../../../core/base/bounds.ts";
-import type { ChangeRecord, EventReader } from "../../../core/kv/history/change-record.ts";
+import type { ChangeRecord } from "../../../core/kv/history/change-record.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import type { AnswerOf, EventItem, ReplyBody } from "../../../core/wire/reply-messages.ts";
 import type { WatchRequest } from "../../../core/wire/request-messages.ts";
-import { eventBytes, eventItem, isPageFull, type PageSize } from "../reads/event-items.ts";
+import { eventBytes, isPageFull, type PageSize } from "../reads/event-items.ts";
+
+type ItemOf = (change: ChangeRecord, previous: KeyRecord | undefined) => EventItem;
 
 /**
  * The next events of a watch's interval, in order, as many as fit. The first is included regardless of size, so that
@@ -15,7 +17,7 @@ import { eventBytes, eventItem, isPageFull, type PageSize } from "../reads/event
 export class WatchPage {
   readonly #size: PageSize;
   readonly #bounds: Bounds;
-  readonly #authorOf: EventReader["authorOf"];
+  readonly #itemOf: ItemOf;
   readonly #events: EventItem[] = [];
   /** Both counts include the parts already taken. */
   #count = 0;
@@ -29,12 +31,8 @@ export class WatchPage {
   /** The history row of `revision` at which reading continues. */
   part = 0;
 
-  constructor(
-    request: Pick<WatchRequest, "from" | "skip"> & PageSize,
-    bounds: Bounds,
-    authorOf: EventReader["authorOf"],
-  ) {
-    this.#authorOf = authorOf;
+  constructor(request: Pick<WatchRequest, "from" | "skip"> & PageSize, bounds: Bounds, itemOf: ItemOf) {
+    this.#itemOf = itemOf;
     this.#revision = request.from;
     this.#skip = request.skip;
     this.#size = request;
@@ -74,7 +72,7 @@ export class WatchPage {
     const bytes = eventBytes(event.key, event.record, previous);
     this.#isFull = isPageFull(this.#size, this.#bounds, this.#count, this.#bytes + bytes);
     if (this.#isFull) return false;
-    this.#events.push(eventItem(event, previous, this.#authorOf));
+    this.#events.push(this.#itemOf(event, previous));
     this.#count++;
     this.#bytes += bytes;
     this.#skip++;

@@ -8,8 +8,10 @@ import { IntervalIndex } from "../../../core/kv/interval-index.ts";
 import type { KeyRecord } from "../../../core/kv/key-record.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
-import type { AnswerOf } from "../../../core/wire/reply-messages.ts";
+import type { AnswerOf, EventItem } from "../../../core/wire/reply-messages.ts";
 import type { WatchRequest } from "../../../core/wire/request-messages.ts";
+import { eventItem } from "../reads/event-items.ts";
+import { replacedLeftMs } from "../reads/past-answer.ts";
 import { watchEnd } from "../reads/shard-reads.ts";
 import type { GroupBase } from "../replica/context.ts";
 import type { Origin, Replies } from "../replies/replies.ts";
@@ -33,7 +35,7 @@ interface Watch extends LateWatch {
   readonly giveUpMs: number;
 }
 
-interface Context extends Pick<GroupBase, "bounds" | "consensus" | "gatewayStream" | "state"> {
+interface Context extends Pick<GroupBase, "bounds" | "clock" | "consensus" | "gatewayStream" | "state"> {
   readonly replies: Replies;
 }
 
@@ -111,7 +113,7 @@ export class Watches {
       interval,
       key,
       isTouched: false,
-      page: new WatchPage(request, bounds, (change) => this.#context.state.events.authorOf(change)),
+      page: new WatchPage(request, bounds, (change, previous) => this.#itemOf(request, change, previous)),
       until,
       deadlineMs,
       giveUpMs: nowMs + request.timeoutMs,
@@ -183,6 +185,17 @@ export class Watches {
   /** Drops the pending requests of a closed link. */
   dropLink(link: LinkId): void {
     for (const watch of this.#byLink.get(link)?.values() ?? []) this.#takeOut(watch);
+  }
+
+  #itemOf({ previousTtl }: WatchRequest, change: ChangeRecord, previous: KeyRecord | undefined): EventItem {
+    const {
+      state: { events, machine },
+      clock,
+    } = this.#context;
+    const item = eventItem(change, previous, (one) => events.authorOf(one));
+    const previousLeftMs =
+      previousTtl && previous && replacedLeftMs(previous, change, { events, machine, clock });
+    return previousLeftMs === undefined ? item : { ...item, previousLeftMs };
   }
 
   #isDue({ deadlineMs }: Watch, nowMs: number): boolean {

@@ -23,7 +23,7 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../../core/base/layo
  * keys. Version 22 added tails for large rows of `keys` and `replaced`. It also stops 0.5.0 from opening a state with
  * newer rules. Version 23 added the leader policy to the mark. It likewise locks out 0.6.0 and 0.7.0. Version 24 keeps
  * 0.8.0 from opening a state with the rules of 0.9.0, and version 25 does the same for 0.11.0 and 0.12.0. Version 26
- * added the expiry of the replaced record to a change. Version 27 locks out 0.13.0. Older records are read as they are.
+ * added the expiry of the replaced record to a change. Version 27 added the clock lag of a batch, and the guard of a range delete. Older records are read as they are.
  */
 const FORMATS = [18, 19, 20, 21, 22, 23, 24, 25, 26, 27] as const;
 export const FORMAT_VERSION = FORMATS[CLUSTER_LATEST];

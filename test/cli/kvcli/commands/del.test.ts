@@ -7,7 +7,8 @@ import { text } from "../../../../src/client/text.ts";
 import { failure, KvdError } from "../../../../src/core/base/errors.ts";
 import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
 import { withDirectory } from "../../../framework/clusters/with-cluster.ts";
-import { runAt } from "../../../framework/processes/run-at.ts";
+import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { runAt, runOn } from "../../../framework/processes/run-at.ts";
 
 const cluster = await sharedCluster(1);
 
@@ -76,4 +77,19 @@ t.test("an empty prefix or bound deletes or restores only with --all", async (t)
     t.match(await kvcli("restore", "--all", "--rev", revision, "--yes"), { status: 0 });
     t.equal(await count(), 2);
   }
+});
+
+t.test("a confirmed delete removes no key that its preview lacked", async (t) => {
+  const confirmAfter = async (script: string, ...flags: string[]) => {
+    await cluster.kvcli("del", "--prefix", "p/", "--yes");
+    await cluster.kvcli("txn", "then put p/a 1; put p/b 1; put p/c 1");
+    const terminal = new FakeTerminal({ KVD_ENDPOINTS: cluster.endpoints().join(), KVD_TIMEOUT: "60s" });
+    terminal.typed = "y";
+    terminal.ask = () => cluster.kvcli("txn", `then ${script}`).then(() => "y");
+    const { status } = await runOn(terminal, KVCLI, ["del", "--prefix", "p/", ...flags]);
+    return [status, (await cluster.kvcli("ls", "p/")).stdout];
+  };
+  t.strictSame(await confirmAfter("del p/a; put p/new 1"), [1, "p/b\np/c\np/new\n"], "a replacement");
+  t.strictSame(await confirmAfter("put p/a 2"), [0, ""], "a new value");
+  t.strictSame(await confirmAfter("del p/a", "--limit", "2"), [0, "p/c\n"], "a key beyond the limit");
 });

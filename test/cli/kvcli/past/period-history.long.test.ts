@@ -1,12 +1,15 @@
+import { spawnSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import t, { type Test } from "tap";
+import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import type { KeyChange } from "../../../../src/client/replies.ts";
 import { pause } from "../../../../src/system/io/system-timers.ts";
 import type { DirectoryBackup } from "../../../../src/tools/history/backup.ts";
 import { visitChanges } from "../../../../src/tools/history/changes.ts";
 import { type Keys, type Taker, type Window, writeOf } from "../../../../src/tools/history/writes.ts";
 import { startCluster } from "../../../framework/clusters/test-cluster.ts";
+import { runWith } from "../../../framework/processes/run-at.ts";
 
 t.setTimeout(300_000);
 
@@ -82,6 +85,71 @@ for (const isSharded of [false, true])
     },
   );
 
+t.test("a key's history goes on in the backup, and claims no period that it has not read", async (t) => {
+  const { cluster, client, kvadm, from, write, history } = await setUp(t);
+  await kvadm("backup run --to @/backup");
+  t.match(await cluster.kvcli("history", "never"), { status: 1, stderr: /no changes found since/ });
+  for (const value of "12") await write(value);
+  await client.delete("app/{a}/k");
+  await kvadm("backup run --to @/backup");
+  await kvadm("compact --history now --force");
+  await client.put("other", "3");
+  t.match(await history("other", ...from), { values: /^,,321$/, stderr: /^$/, last: { version: 1 } });
+  t.match(await history("app/{a}/k", ...from), { values: /^-21,,$/, stderr: /^$/ });
+  t.match(await history("app/{a}/k", "--limit", "1", ...from), {
+    values: /^-,,$/,
+    last: { previous: { value: "2" } },
+  });
+  t.match(await history("other", "--before", "5", ...from), { values: /^,,1$/ });
+  t.match(await history("other", "--limit", "1"), { values: /^,,3$/, stderr: /^$/ }, "nothing is missing");
+  t.match(await history("other"), { values: /^,,3$/, gaps: 0, stderr: /are missing: .* no backup/ });
+  t.match(await cluster.kvcli("history", "never", ...from), { status: 1 });
+  for (const keys of [["app/{a}/k"], ["--prefix", "app/"]])
+    t.match(await cluster.kvcli("history", ...keys), {
+      status: 5,
+      stderr: /^kvcli: no changes found in what could be read/,
+    });
+});
+
+t.test("changes from before a move are listed while their group retains them", async (t) => {
+  const { kvadm, write, history } = await setUp(t);
+  await write("0");
+  await kvadm("compact --history now --force");
+  await pause(5);
+  const since = new Date().toISOString();
+  await write("1");
+  await kvadm("shard create app/ --groups 2");
+  await write("2");
+  t.match(await history("--prefix", "app/", "--since", since), { values: /^12,12,$/, gaps: 0, stderr: /^$/ });
+  t.match(await history("--prefix", "app/"), { values: /^12,12,$/, gaps: 1 });
+  t.match(await history("app/{a}/k"), { values: /^21,,$/ });
+});
+
+t.test(
+  "a backup on a remote is read too",
+  { skip: spawnSync("rclone", ["version"]).error !== undefined && "needs rclone" },
+  async (t) => {
+    const { cluster, kvadm, write, history } = await setUp(t);
+    await kvadm("backup run --to @/backup");
+    await write("1");
+    await kvadm("backup run --to @/backup");
+    await kvadm("compact --history now --force");
+    const environment = {
+      KVD_ENDPOINTS: cluster.endpoints().join(),
+      KVD_KEY_FILE: cluster.keyFile ?? "",
+      KVD_TIMEOUT: "60s",
+      PATH: process.env["PATH"] ?? "",
+    };
+    const remote = `:local:${join(cluster.dir, "backup")}`;
+    const { status, stdout } = await runWith(
+      KVCLI,
+      ["history", "other", "--from", remote, "-o", "value"],
+      environment,
+    );
+    t.strictSame([status, stdout, (await history("other")).values], [0, "1\n", ",,"]);
+  },
+);
+
 t.test("a backup that is new, or has a gap, hides nothing that the cluster still has", async (t) => {
   const { kvadm, from, write, history } = await setUp(t);
   for (const [lost, kept, later, values] of [
@@ -123,8 +191,8 @@ t.test("the history is listed from its oldest revision, not from the time at whi
   await kvadm("shard create app/ --groups 2");
   await write("3");
   await kvadm("backup run --to @/backup");
-  t.match(await history("--prefix", ""), { values: /^3,3,123$/, gaps: 1 }, "each group has its own start");
-  t.match(await history("--prefix", "", ...from), { values: /^23,23,123$/, gaps: 1 }, "a backup only adds");
+  for (const flags of [[], from])
+    t.match(await history("--prefix", "", ...flags), { values: /^123,123,123$/, gaps: 1 }, "across the move");
 });
 
 t.test("the start of the history is found while shards move", async (t) => {
@@ -132,7 +200,7 @@ t.test("the start of the history is found while shards move", async (t) => {
   await write("1");
   let isMoving = true;
   const search = async () => {
-    while (isMoving) await client.firstRetainedAfter("app/", 1, {});
+    while (isMoving) await client.firstRetainedAfter({ prefix: "app/" }, 1, {});
   };
   const move = async () => {
     for (const line of ["create app/ --groups 2", "rebalance app/ --groups 3", "merge app/"])

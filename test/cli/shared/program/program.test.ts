@@ -4,7 +4,6 @@ import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { KVD } from "../../../../src/cli/kvd.ts";
 import { KVLAB } from "../../../../src/cli/kvlab.ts";
 import type { Run } from "../../../../src/cli/shared/program/command.ts";
-import { ConfirmedChangeError } from "../../../../src/cli/shared/program/error-report.ts";
 import type { Program } from "../../../../src/cli/shared/program/program.ts";
 import { failure, KvdError } from "../../../../src/core/base/errors.ts";
 import { runWith } from "../../../framework/processes/run-at.ts";
@@ -181,17 +180,6 @@ t.test("an unknown outcome is status 4 and says how to repeat the command safely
   t.match(
     (await run(withoutIds, "put", "k", "v")).stderr,
     /unknown: .*; check whether it took effect before retrying\n$/,
-  );
-});
-
-t.test("the retry of a change that the user has confirmed names what was confirmed", async (t) => {
-  const lost = new KvdError(failure("timeout", "unknown", "no answer"), "ID");
-  const program = programWith(() => {
-    throw new ConfirmedChangeError(lost, ["--expect-count", "3"]);
-  });
-  t.match(
-    (await run(program, "put", "k", "v")).stderr,
-    /: kvcli put k v --expect-count 3 --request-id ID\n$/,
   );
 });
 

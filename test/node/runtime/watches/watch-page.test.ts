@@ -1,7 +1,7 @@
 import t from "tap";
 import { BOUNDS } from "../../../../src/core/base/bounds.ts";
 import type { ChangeRecord } from "../../../../src/core/kv/history/change-record.ts";
-import { eventBytes } from "../../../../src/node/runtime/reads/event-items.ts";
+import { eventBytes, eventItem } from "../../../../src/node/runtime/reads/event-items.ts";
 import { WatchPage } from "../../../../src/node/runtime/watches/watch-page.ts";
 import { text } from "../../../framework/fixtures/test-state.ts";
 
@@ -16,8 +16,11 @@ function shown(page: WatchPage): string {
   return `${keys.join(" ")} >${answer.next}+${answer.skip}`;
 }
 
+const itemOf: ConstructorParameters<typeof WatchPage>[2] = (change, previous) =>
+  eventItem(change, previous, () => undefined);
+
 t.test("the next page starts after the last event of this one", async (t) => {
-  const page = new WatchPage({ from: 3, skip: 1, limit: 3, bytesMax: 10_000 }, BOUNDS, () => undefined);
+  const page = new WatchPage({ from: 3, skip: 1, limit: 3, bytesMax: 10_000 }, BOUNDS, itemOf);
   t.ok(page.offer(event("a", 2), undefined), "too early");
   t.ok(page.offer(event("a", 3), undefined), "had before");
   t.ok(page.isEmpty);
@@ -31,7 +34,7 @@ t.test("the next page starts after the last event of this one", async (t) => {
 
 t.test("a page that is not full ends at a revision boundary", async (t) => {
   const pageOf = (...revisions: number[]) => {
-    const page = new WatchPage({ from: 3, skip: 1, limit: 10, bytesMax: 10_000 }, BOUNDS, () => undefined);
+    const page = new WatchPage({ from: 3, skip: 1, limit: 10, bytesMax: 10_000 }, BOUNDS, itemOf);
     for (const revision of revisions) page.offer(event("a", revision), undefined);
     return page;
   };
@@ -43,7 +46,7 @@ t.test("a page that is not full ends at a revision boundary", async (t) => {
 });
 
 t.test("a page that fills up at a revision boundary resumes at the next event's revision", async (t) => {
-  const page = new WatchPage({ from: 1, skip: 0, limit: 1, bytesMax: 10_000 }, BOUNDS, () => undefined);
+  const page = new WatchPage({ from: 1, skip: 0, limit: 1, bytesMax: 10_000 }, BOUNDS, itemOf);
   t.ok(page.offer(event("a", 1), undefined));
   t.notOk(page.offer(event("a", 5), undefined));
   t.equal(shown(page), "a1 >5+0");
@@ -56,7 +59,7 @@ t.test("the previous record is looked up only if the event lacks it, and counts 
     asked++;
     return before;
   };
-  const page = new WatchPage({ from: 1, skip: 1, limit: 10, bytesMax: 1000 }, BOUNDS, () => undefined);
+  const page = new WatchPage({ from: 1, skip: 1, limit: 10, bytesMax: 1000 }, BOUNDS, itemOf);
   page.offer(event("a", 1), previousOf);
   t.equal(asked, 0);
   t.ok(page.offer(event("b", 1), previousOf));
