@@ -20,9 +20,9 @@ function keyed(repeatableMs = 600_000) {
   return { identity: { client, sequence: 1, repeatableMs }, timeoutMs: 1_000 };
 }
 
-async function startCluster(size = 3) {
+async function startCluster(size = 3, resultsBytesMax = BYTES_MAX) {
   const run = { seed: 1, crypto: new SystemCrypto(), settle: settledPromises };
-  const cluster = new SlowCluster(run, { keeping: KEEPING, size });
+  const cluster = new SlowCluster(run, { keeping: { ...KEEPING, resultsBytesMax }, size });
   await cluster.play(cluster.host.sleep(10_000));
   const leader = present(
     cluster.members.find(({ isServing }) => isServing),
@@ -124,7 +124,9 @@ t.test("the groups of a node share one limit", async (t) => {
 });
 
 t.test("a member of several groups decides for their leaders, and still serves other clients", async (t) => {
-  const { cluster, connect, play } = await startCluster(5);
+  // Each of the two leaders gives a fixed allowance to the connection through each of the five nodes.
+  const bytesMax = 3 * BYTES_MAX;
+  const { cluster, connect, play } = await startCluster(5, bytesMax);
   await play(async () => {
     const [heavy, other] = [connect(), connect()];
     await heavy.shards.spread("s/", 2);
@@ -148,7 +150,7 @@ t.test("a member of several groups decides for their leaders, and still serves o
       await cluster.host.sleep(20);
     }
     const bytes = shared.groups.reduce((sum, { state }) => sum + state.machine.executed.bytes, 0);
-    t.ok(bytes > 0.75 * BYTES_MAX && bytes < BYTES_MAX, `${bytes} bytes`);
+    t.ok(bytes > 0.75 * bytesMax && bytes < bytesMax, `${bytes} bytes`);
     await other.keepLeaseAlive(leaseId);
     await other.put("plain", "1");
   });
