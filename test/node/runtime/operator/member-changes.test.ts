@@ -23,7 +23,13 @@ const ADD: MemberStep = { kind: "add", name: "n4", address: { host: "127.0.0.1",
 function harness(membership: Membership = THREE, groups = { map: EMPTY_MAP, answering: [n(1)] }) {
   const leader = new FakeLeader(membership);
   const answers: ReplyBody[] = [];
-  const world: { forbidden: Failure | undefined; hasLastingKey: boolean; isCheckStuck?: boolean } = {
+  const stored: (() => void)[] = [];
+  const world: {
+    forbidden: Failure | undefined;
+    hasLastingKey: boolean;
+    isCheckStuck?: boolean;
+    isAuditStuck?: boolean;
+  } = {
     forbidden: undefined,
     hasLastingKey: true,
   };
@@ -36,6 +42,7 @@ function harness(membership: Membership = THREE, groups = { map: EMPTY_MAP, answ
         answer: (_origin, body) => answers.push(body),
         refuse: (_origin, reason) => answers.push({ kind: "failure", failure: reason }),
       },
+      auditNotes: { addBefore: (_note, act) => stored.push(act) },
       peers: { hasLastingKey: () => world.hasLastingKey },
       rights: { refusal: () => world.forbidden },
       consensus: {
@@ -49,7 +56,12 @@ function harness(membership: Membership = THREE, groups = { map: EMPTY_MAP, answ
     groups,
     { collect: (done) => world.isCheckStuck || done(undefined) },
   );
-  const ask = (step: MemberStep, fields: Partial<ChangeMembersRequest> = {}): void =>
+  const storeNotes = (): void => {
+    if (world.isAuditStuck || stored.length === 0) return;
+    for (const act of stored.splice(0)) act();
+    changes.settle();
+  };
+  const ask = (step: MemberStep, fields: Partial<ChangeMembersRequest> = {}): void => {
     changes.ask(ORIGIN, {
       kind: "change-members",
       id: 7,
@@ -59,9 +71,12 @@ function harness(membership: Membership = THREE, groups = { map: EMPTY_MAP, answ
       dryRun: false,
       ...fields,
     });
+    storeNotes();
+  };
   const tick = (ms = 10): void => {
     leader.nowMs += ms;
     changes.settle();
+    storeNotes();
   };
   return { leader, answers, changes, ask, tick, world };
 }
@@ -69,6 +84,17 @@ function harness(membership: Membership = THREE, groups = { map: EMPTY_MAP, answ
 function failed(fields: Partial<Failure> | { message: RegExp }): object {
   return { kind: "failure", failure: fields };
 }
+
+t.test("a change begins only after its audit note is stored", async (t) => {
+  const { leader, ask, tick, world } = harness();
+  world.isAuditStuck = true;
+  ask(REMOVE);
+  tick();
+  t.equal(leader.begun, undefined);
+  world.isAuditStuck = false;
+  tick();
+  t.match(leader.begun, { members: { length: 2 } });
+});
 
 t.test("a change is answered when it is settled, and not before", async (t) => {
   const { leader, answers, ask, tick } = harness();
