@@ -159,7 +159,7 @@ class Commands {
       case "holder":
         return ["lock", "--show", "--", PREFIX + ask.lock];
       case "leader":
-        return ["elect", "--", PREFIX + ask.lock];
+        return ["elect", PREFIX + ask.lock];
       case "try":
         return ["lock", "--wait", "0", PREFIX + ask.lock, "--", "true"];
     }

@@ -41,19 +41,11 @@ export interface Feed {
 
 /** Resolves once no new change can be assigned this timestamp. Returns false if the history begins later. */
 export async function passTime(client: Client, wallMs: number, signal: AbortSignal): Promise<boolean> {
-  const at = new Date(wallMs);
-  if (await isInHistory(client.revisions({ at, signal }))) return true;
-  // A shard that has moved since fails that request at once. The root group dates the backup cycle, so it must still pass the time.
-  await isInHistory(client.revisionAt(at, { signal }));
-  return false;
-}
-
-/** A cluster whose clocks are wrong refuses a read at a time, and the backup continues anyway. */
-async function isInHistory(read: Promise<unknown>): Promise<boolean> {
   try {
-    await read;
+    await client.revisions({ at: new Date(wallMs), signal });
   } catch (error) {
     if (hasCode(error, "compacted")) return false;
+    // A cluster whose clocks are wrong refuses a read at a time, and the backup continues anyway.
     if (!hasCode(error, "bad_request")) throw error;
   }
   return true;

@@ -222,6 +222,8 @@ t.test("in a session, a watch ends when its command is interrupted", async (t) =
 });
 
 t.test("a key's history can be listed, and its old values read", async (t) => {
+  await kvcli("put", "earlier", "");
+  await cluster.kvadm("compact", "--history", "now", "--force");
   for (const value of ["1", "2"]) await kvcli("put", "past", value);
   const revision = (await kvcli("del", "past", "-o", "json")).stdout;
   const { stdout } = await kvcli("history", "past");
@@ -232,10 +234,11 @@ t.test("a key's history can be listed, and its old values read", async (t) => {
   t.equal(second.revision, deleted.previous_revision);
   t.match(await kvcli("get", "past", "--rev", `${first.revision}`), { status: 0, stdout: "1" });
   t.match(await kvcli("get", "past", "--rev", `${deleted.revision}`), { status: 1, stderr: /not found/ });
-  t.match((await kvcli("history", "past", "--before", `${first.revision}`)).status, 1);
+  const unknown = { status: 5, stdout: "", stderr: /no changes found in what could be read/ };
+  t.match(await kvcli("history", "past", "--before", `${first.revision}`), unknown);
   const ahead = await kvcli("get", "past", "--rev", "999999");
   t.match(ahead, { status: 2, stderr: /does not exist yet; the current revision is \d+/ });
-  t.match(await kvcli("history", "nothing"), { status: 1, stderr: /no changes found/ });
+  t.match(await kvcli("history", "nothing"), unknown);
 });
 
 t.test("invalid arguments give a usage error", async (t) => {

@@ -50,6 +50,6 @@ t.test("the root group passes a backup cycle's time even if a shard has moved si
   // A cycle ends at the latest timestamp of any group, which is ahead of the root group's clock.
   const untilMs = Math.floor(root.host.wallMs()) + 1000;
   await spread(1);
-  t.notOk(await ended(passTime(client, untilMs, job.signal)), "the shard's history begins later");
+  t.ok(await ended(passTime(client, untilMs, job.signal)), "the history reaches into the former group");
   t.ok(root.groups[0]?.state.machine.hasPassed(untilMs));
 });
