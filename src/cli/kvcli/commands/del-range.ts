@@ -60,6 +60,10 @@ export async function deleteRange(run: Run): Promise<Result> {
   if (args.flag("dry-run"))
     return withPrefixClient(run, async (client) => dryRun(await held(client, options)));
   const isGuarded = args.flag("yes") || options.expectedCount !== undefined;
+  if (!isGuarded && options.requestId !== undefined)
+    throw usageError(
+      "--request-id needs --yes or --expect-count N, because a preview would change the request",
+    );
   if (!isGuarded && !run.terminal.isInteractive) {
     throw usageError(
       "deleting a range needs --yes or --expect-count N in non-interactive mode; --dry-run shows what would be deleted",

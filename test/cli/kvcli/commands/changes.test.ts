@@ -109,7 +109,7 @@ t.test("a repeated range delete gets its first answer, and spares newer keys", a
   t.match(stdout, /^3 keys/);
   await kvcli("put", "twice/new", "v");
   t.match(await kvcli(...argv, "--yes"), { status: 0, stdout });
-  t.match(await kvcliWith({ typed: "y" }, ...argv), { status: 0, stdout });
+  t.match(await kvcliWith({ typed: "y" }, ...argv), { status: 2, stderr: /needs --yes/ });
   t.equal((await kvcli("get", "twice/new")).stdout, "v");
 });
 
