@@ -22,7 +22,8 @@ function keyed(repeatableMs = 600_000) {
 
 async function startCluster(size = 3, resultsBytesMax = BYTES_MAX) {
   const run = { seed: 1, crypto: new SystemCrypto(), settle: settledPromises };
-  const cluster = new SlowCluster(run, { keeping: { ...KEEPING, resultsBytesMax }, size });
+  const keeping = { ...KEEPING, resultsBytesMax };
+  const cluster = new SlowCluster(run, { keeping, size });
   await cluster.play(cluster.host.sleep(10_000));
   const leader = present(
     cluster.members.find(({ isServing }) => isServing),
