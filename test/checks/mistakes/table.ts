@@ -128,7 +128,8 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
     effect: "risk",
     fix: renew(),
   },
-  "expired-certificate": { make: renew("--valid 10s"), effect: "outage", fix: renew() },
+  // Without the flag, the new certificate would keep the short lifetime.
+  "expired-certificate": { make: renew("--valid 10s"), effect: "outage", fix: renew("--valid 365d") },
   "issuer-clock-ahead": {
     make: (site, machines) => site.shell(`faketime -m -f +3d kvadm cert renew ${namesOf(machines)}`),
     effect: "outage",
