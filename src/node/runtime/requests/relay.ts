@@ -26,6 +26,8 @@ import { answers, type WriteIdentity } from "../writes/awaited-slots.ts";
 const RELAYED_MAX = 65_536;
 /** A member that does not respond within this time is no longer preferred. */
 const SILENCE_MS = 400;
+/** A distant node cannot write in its shard groups until one of its pings to the root group's leader is answered. */
+const PING_MS = 60_000;
 /** A liveness probe. Its id is never used for a relayed request. */
 const PROBE = encodeRequest({ kind: "ping", id: 0 });
 
@@ -94,8 +96,9 @@ export class Relay {
     }
     const nowMs = clock.nowMs();
     const dueMs = nowMs + (request.kind === "watch" ? request.waitMs : 0);
+    const defaultMs = request.kind === "ping" ? PING_MS : SILENCE_MS;
     const deadlineMs =
-      nowMs + Math.min("timeoutMs" in request ? request.timeoutMs : SILENCE_MS, 2 * WATCH_WAIT_MS_MAX);
+      nowMs + Math.min("timeoutMs" in request ? request.timeoutMs : defaultMs, 2 * WATCH_WAIT_MS_MAX);
     // Only reads are retained, so that their permissions can be rechecked.
     const kept: Request = request.kind === "mutate" ? { ...request, command: EMPTY_BYTES } : request;
     this.#byId.set(id, { origin, request: kept, write, group, to, link, dueMs, deadlineMs });

@@ -2,6 +2,7 @@ import t from "tap";
 import { ballot, nodeId } from "../../../../src/core/base/ids.ts";
 import { awaitMoves } from "../../../../src/lab/shards/recovery.ts";
 import type { Member } from "../../../../src/lab/world/member.ts";
+import { CALM } from "../../../../src/lab/world/simulated-network.ts";
 import { BorrowedClock } from "../../../../src/node/runtime/groups/borrowed-clock.ts";
 import { ClusterClock } from "../../../../src/node/runtime/replica/cluster-clock.ts";
 import { virtualCluster } from "../../../framework/simulation/virtual-cluster.ts";
@@ -82,4 +83,22 @@ t.test("a sharded key does not expire early if the root group's heartbeats are d
   watch.close();
   const livedMs = scheduler.nowMs - sentMs;
   t.ok(livedMs >= 2_990 && livedMs < 3_500, `the first key lived for ${livedMs} ms`);
+});
+
+t.test("shard groups write although the root group's leader is far away", async (t) => {
+  const { cluster, client, ended, leader } = virtualCluster(3, 1, CALM, {
+    electionTimeoutsMs: [5e3, 5e3, 5e3],
+  });
+  const { members, network } = cluster;
+  await ended(client.shards.spread("p/", 3));
+  await awaitMoves(cluster);
+  await cluster.runFor(30_000);
+  for (const one of members) for (const other of members) network.slowDown(one.name, other.name, 300);
+  const successor = members.find((member) => member !== leader())!;
+  await ended(client.operator.handOver(successor.name, { timeoutMs: 30_000 }));
+  await cluster.runFor(5_000);
+  const leaders = () => members.map(({ groups }) => groups.filter(({ isLeading }) => isLeading).length);
+  const keys = Array.from({ length: 12 }, (_, tag) => `p/${tag}`);
+  await t.resolves(ended(Promise.all(keys.map((key) => client.put(key, "", { timeoutMs: 10_000 })))));
+  t.ok(Math.min(...leaders()) > 0, "every node still leads a group");
 });
