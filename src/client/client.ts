@@ -307,9 +307,7 @@ export class Client {
   }
 
   async #clusterVersion(options: RequestOptions): Promise<number> {
-    const { servedBy } = await this.ping(undefined, options);
-    const member = this.members.find(({ name }) => name === servedBy);
-    return (member && (await this.status(member, options)).clusterVersion) ?? 0;
+    return (await this.#caller.ask(REPLICA, { kind: "status" }, options)).body.status.clusterVersion ?? 0;
   }
 
   /** Stores all entries atomically, at one revision. Keys must be distinct. */
@@ -559,7 +557,7 @@ export class Client {
 
   /** A key's changes in the retained window, newest first. */
   history(key: Bytes, options: HistoryOptions = {}): AsyncGenerator<KeyChange, void, undefined> {
-    return historyOf(this.#caller, key, ownCopy(options));
+    return historyOf(this.#past, key, ownCopy(options));
   }
 
   /**

@@ -133,8 +133,9 @@ for (const prefix of ["app/", "users/"]) {
   );
 }
 
-t.test("over shards, a revision is refused, and the past ends at a key's last move", PATIENT, async (t) => {
-  t.match(await type("kvcli diff users/ --from 1"), {
+t.test("over shards, a revision is refused, and a restore reaches across a move", PATIENT, async (t) => {
+  const latest = Math.max(...Object.values(await admin.revisions({ prefix: "users/" })));
+  t.match(await type(`kvcli diff users/ --from ${latest}`), {
     status: 5,
     stderr: /each group has its own revisions/,
   });
@@ -143,14 +144,11 @@ t.test("over shards, a revision is refused, and the past ends at a key's last mo
   const before = await instant();
   await admin.put("few/a", "new");
   await admin.shards.spread("few/", 1).then(() => admin.shards.settled());
-  t.match(await type(`kvcli restore --prefix few/ --at ${before} --yes`), {
-    status: 5,
-    stderr: /moved to another group/,
-  });
-  t.match(await type(`kvcli restore --prefix few/ --rev ${revision} --yes`), {
-    status: 5,
-    stderr: /compacted/,
-  });
+  for (const point of [`--at ${before}`, `--rev ${revision}`]) {
+    t.match(await type(`kvcli restore --prefix few/ ${point} --yes`), { status: 0 });
+    t.match(await type("kvcli get few/a"), { stdout: "old" });
+    await admin.put("few/a", "newer");
+  }
 });
 
 /** Destroys all nodes, and makes new ones from a snapshot. Returns the new admin's key. */
@@ -192,7 +190,7 @@ t.test("after all three disks are lost, the backup brings the keys back", PATIEN
   // The move has brought new groups, which takes a new full copy.
   t.match(await follow(run), {
     status: 0,
-    stdout: /^\S+ a full backup of 20002 keys.*\n\S+ 10003 changes saved/,
+    stdout: /^\S+ a full backup of 20002 keys.*\n\S+ 10007 changes saved/,
   });
   const keyFile = await replaceNodes(async () => {
     t.match(await follow(ls), { status: 0, stdout: /can restore/ });

@@ -149,7 +149,8 @@ class RangeDelete {
   }
 }
 
-function limitOf({ expectedCount, limit, stepKeys }: DeleteRangeOptions): number {
+function limitOf({ expectedCount, limit, stepKeys, seen }: DeleteRangeOptions): number {
+  if (seen !== undefined && limit !== undefined) throw misuse("limit and seen are mutually exclusive");
   if (stepKeys !== undefined && !(wholeNumber(stepKeys, "stepKeys") >= 1 && stepKeys <= TXN_KEYS_MAX))
     throw misuse(`stepKeys must be from 1 to ${TXN_KEYS_MAX}, not ${shown(stepKeys)}`);
   if (expectedCount !== undefined) {
@@ -165,6 +166,8 @@ function limitOf({ expectedCount, limit, stepKeys }: DeleteRangeOptions): number
 function afterSteps(error: unknown, count: number): unknown {
   if (count === 0 || !(error instanceof KvdError)) return error;
   const { failure } = error;
-  const message = `deleted ${count} keys, then failed: ${failure.message}; delete again to resume`;
+  const advice =
+    failure.code === "condition_failed" ? "review the keys that are left" : "delete again to resume";
+  const message = `deleted ${count} keys, then failed: ${failure.message}; ${advice}`;
   return new KvdError({ ...failure, outcome: "unknown", message });
 }

@@ -9,25 +9,26 @@ import { wholeNumber } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import { atOf } from "../arguments/past.ts";
 import type { Caller } from "../calls/caller.ts";
-import { sectionsOf, sharesOf } from "../calls/sections.ts";
 import { atKey } from "../calls/target.ts";
 import type { Bytes, HistoryOptions, RequestOptions } from "../options.ts";
+import { layoutOf, type PastSource } from "../past/revisions.ts";
 import type { KeyChange } from "../replies.ts";
 import { revisionAt } from "./revision-at.ts";
 import { changesIn, isArrival, reachAt, type Tenure, tenuresOf } from "./tenures.ts";
 import { changeOf } from "./watch-poll.ts";
 
 /** Iterates over a key's changes, newest first. Throws synchronously for an invalid key or unknown option. */
-export function historyOf(caller: Caller, key: Bytes, options: HistoryOptions) {
+export function historyOf(source: PastSource, key: Bytes, options: HistoryOptions) {
   consistencyOf(options, READ_NAMES.history);
-  return walk(caller, bytesOf(key), { ...options });
+  return walk(source, bytesOf(key), { ...options });
 }
 
 async function* walk(
-  caller: Caller,
+  source: PastSource,
   key: Uint8Array,
   options: HistoryOptions,
 ): AsyncGenerator<KeyChange, void, undefined> {
+  const { caller } = source;
   let left = options.limit === undefined ? Number.POSITIVE_INFINITY : wholeNumber(options.limit, "limit");
   let tooOld: unknown;
   try {
@@ -40,7 +41,9 @@ async function* walk(
     if (!hasCode(error, "compacted")) throw error;
     tooOld = error;
   }
-  const former = left === 0 ? [] : await formerTenures(caller, key, requestOptionsOf(options));
+  // The former groups are read linearizably, and a weaker read must work without a quorum.
+  const isDone = left === 0 || consistencyOf(options, READ_NAMES.history).level !== "linearizable";
+  const former = isDone ? [] : await formerTenures(source, key, requestOptionsOf(options));
   const { atMs = Number.POSITIVE_INFINITY } = atOf(options, "before");
   const isWanted = (change: KeyChange): boolean =>
     change.revision < (options.before || Number.POSITIVE_INFINITY) && (change.time?.getTime() ?? 0) <= atMs;
@@ -60,14 +63,14 @@ async function* walk(
 
 /** The key's retained tenures in other groups, the latest first. */
 async function formerTenures(
-  caller: Caller,
+  source: PastSource,
   key: Uint8Array,
   how: RequestOptions,
 ): Promise<readonly Tenure[]> {
+  // The map must be current, because a key that has moved back is served without a hint of that.
+  const [share] = (await layoutOf(source, { start: key, end: keyAfter(key) }, how)).flat();
+  const { caller } = source;
   const { map } = caller;
-  const [share] = sectionsOf(map.prefixes, { start: key, end: keyAfter(key) }).flatMap((one) =>
-    sharesOf(map, one),
-  );
   if (share === undefined || !map.past.some((move) => isArrival(move, share))) return [];
   const tenures = await tenuresOf(map.past, share, reachAt(caller, 1, how));
   return tenures.filter(({ since, until }) => until !== undefined && since < until);

@@ -18,6 +18,8 @@ import { watchStart } from "./revision-at.ts";
 const WAIT_MS = 100;
 const GONE =
   "some of these keys have moved since then, and their former group was removed with its history; use a backup";
+const OLD_NODE =
+  "some of these keys have moved since then, and a node of their former group runs a release before 0.14.0";
 
 /** A group's revision at some point. If its history begins later, the revision is where it begins. */
 export interface Reach {
@@ -80,17 +82,22 @@ export function reachAt(caller: Caller, atMs: number, how: RequestOptions): Reac
       group !== ROOT_GROUP &&
       (groupOf(map, group) === undefined || isLost(map, group))
     )
-      return { revision: until, cut: new KvdError(failure("compacted", "not_applied", GONE)) };
+      return cutAt(until, GONE);
     const hasMoved = until !== undefined || map.past.some((move) => isArrival(move, share));
     const question = { ...watchStart({ start, end }, atMs), ...(hasMoved && { ofGroup: true as const }) };
     try {
       const { body } = await caller.ask({ kind: "replica", group, ...(scope && { scope }) }, question, how);
       return { revision: body.next - 1 };
     } catch (error) {
+      if (until !== undefined && hasCode(error, "moved")) return cutAt(until, OLD_NODE);
       if (!(error instanceof KvdError && hasCode(error, "compacted") && error.failure.oldest)) throw error;
       return { revision: error.failure.oldest - 1, cut: error };
     }
   };
+}
+
+function cutAt(revision: number, why: string): Reach {
+  return { revision, cut: new KvdError(failure("compacted", "not_applied", why)) };
 }
 
 /** The changes of a tenure, oldest first, with the records that they replaced. */

@@ -1,7 +1,7 @@
 import t from "tap";
 import { intervalOf } from "../../../src/client/arguments/key-bytes.ts";
 import { Caller } from "../../../src/client/calls/caller.ts";
-import type { Client } from "../../../src/client/client.ts";
+import { Client } from "../../../src/client/client.ts";
 import type { PastPoint } from "../../../src/client/options.ts";
 import { movedChanges } from "../../../src/client/past/moved-changes.ts";
 import { historyAt, layoutOf, positionOf } from "../../../src/client/past/revisions.ts";
@@ -44,7 +44,7 @@ function setUp() {
 }
 
 t.test("a diff and a key's history reach every state, through splits and merges", async (t) => {
-  const { client, ended, spread, now, state } = setUp();
+  const { cluster, client, ended, spread, now, state } = setUp();
   const random = new SeededRandom(1);
   const points = [];
   const values = new Map(KEYS.map((key) => [key, [] as string[]]));
@@ -60,6 +60,12 @@ t.test("a diff and a key's history reach every state, through splits and merges"
       earlier: await state(),
     });
     await spread(groups);
+    const host = cluster.newHost(`c${points.length + 1}`);
+    host.start(() => undefined);
+    const newcomer = new Client(
+      { endpoints: cluster.members.map(({ address }) => address) },
+      cluster.seams(host),
+    );
     const present = await state();
     for (const { at, revisions, earlier } of points)
       for (const from of [at, revisions]) {
@@ -75,8 +81,8 @@ t.test("a diff and a key's history reach every state, through splits and merges"
           ),
         );
       }
-    for (const [key, expected] of groups === 0 ? [] : values) {
-      const changes = await ended(Array.fromAsync(client.history(key)));
+    for (const [key, expected] of values) {
+      const changes = await ended(Array.fromAsync(newcomer.history(key)));
       t.strictSame(
         changes.map((change) => (change.kind === "put" ? text(change.record.value) : "0")),
         expected,

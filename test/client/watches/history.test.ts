@@ -1,7 +1,8 @@
 import t from "tap";
-import type { Caller } from "../../../src/client/calls/caller.ts";
+import type { PastSource } from "../../../src/client/past/revisions.ts";
 import { historyOf } from "../../../src/client/watches/history.ts";
 import type { Question } from "../../../src/core/calls/question.ts";
+import { EMPTY_MAP } from "../../../src/core/kv/shards/map.ts";
 import { text } from "../../framework/fixtures/test-state.ts";
 
 /** A key that was changed at revisions 1 to 9, and deleted at the even ones; pages of two. */
@@ -15,7 +16,8 @@ async function walk(options: { readonly limit?: number; readonly before?: number
     const events = Array.from({ length: count }, (_, index) => eventAt(first - index));
     return { body: { events, more: first > count } };
   };
-  for await (const change of historyOf({ ask } as unknown as Caller, "a", options)) {
+  const source = { caller: { ask, map: EMPTY_MAP }, shards: { view: async () => undefined } };
+  for await (const change of historyOf(source as unknown as PastSource, "a", options)) {
     t.equal(change.kind, change.revision % 2 === 0 ? "delete" : "put");
     seen.push(change.revision);
   }

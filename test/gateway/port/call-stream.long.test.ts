@@ -1,4 +1,5 @@
 import t from "tap";
+import { Caller } from "../../../src/client/calls/caller.ts";
 import { present } from "../../../src/core/base/assert.ts";
 import { failure, KvdError } from "../../../src/core/base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../../src/core/base/limits.ts";
@@ -74,6 +75,21 @@ t.test("the library follows a shard's move, and the port refuses sharded keys", 
     code: "bad_request",
     message: /sharded prefix/,
   });
+});
+
+t.test("an expected count under a sharded prefix spares a key that is created after it", async (t) => {
+  const { cluster, client, ended, failureOf } = await openGateway();
+  await ended(cluster.admin.shards.spread("s/", 2).then(() => cluster.admin.shards.settled()));
+  await ended(client.put("s/counted", ""));
+  const { change } = Caller.prototype;
+  t.capture(Caller.prototype, "change", async function (this: Caller, ...asked: Parameters<typeof change>) {
+    if (asked[0]().kind === "clear-range") await client.put("s/a", "");
+    return change.apply(this, asked);
+  });
+  t.match(await failureOf(client.deleteRange({ prefix: "s/", expectedCount: 1 })), {
+    code: "condition_failed",
+  });
+  t.ok((await ended(client.get("s/a"))).record);
 });
 
 t.test("the node begins little work while its gateway has not read the earlier answers", async (t) => {

@@ -2,9 +2,10 @@ import type { Options } from "yargs";
 import type { Client } from "../../../client/client.ts";
 import type { DeleteRangeOptions, IntervalOptions, Revisions } from "../../../client/options.ts";
 import type { DeleteRangeReply } from "../../../client/replies.ts";
-import { KvdError } from "../../../core/base/errors.ts";
+import { failure, KvdError } from "../../../core/base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { NEW_KEY } from "../../../core/kv/operations/clear-range.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import type { Arguments, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
@@ -17,6 +18,8 @@ import { withPrefixClient } from "../data/prefix-client.ts";
 import { restoreCommandLine } from "../past/restore-command.ts";
 
 const LIMIT_MAX = 1_000_000_000;
+/** A group serves nothing else while it checks the keys of a guarded delete. */
+const GUARDED_KEYS_MAX = 100_000;
 /** Options that apply only to a range. */
 export const RANGE_GUARDS = ["dry-run", "yes", "expect-count", "limit"] as const;
 
@@ -158,8 +161,12 @@ async function deleteConfirmed(
   await demandYes(run.terminal, `delete ${describe(found)}?`, "nothing was deleted");
   const shown = found.nextKey === undefined ? whole : { start: prefix ?? start, end: found.nextKey };
   const counted = found.count <= SLOT_KEYS_MAX && { expectedCount: found.count };
+  const isGuarded = found.count <= GUARDED_KEYS_MAX;
+  if (!isGuarded)
+    for await (const { before } of await client.diff({ ...shown, from: seen }))
+      if (before === undefined) throw new KvdError(failure("condition_failed", "not_applied", NEW_KEY));
   try {
-    const reply = await client.deleteRange({ ...options, ...shown, seen, ...counted });
+    const reply = await client.deleteRange({ ...options, ...shown, ...(isGuarded && { seen }), ...counted });
     return { ...reply, more: found.nextKey !== undefined };
   } catch (error) {
     if (!(error instanceof KvdError) || error.requestId === undefined || error.failure.outcome !== "unknown")

@@ -136,7 +136,7 @@ function summaryResult(run: Run, found: Diff, tallies: readonly Tally[]): Result
 }
 
 /** Suggests the command that undoes the largest delete. */
-function adviceOf(run: Run, prefix: Uint8Array, { to }: Diff, largestFirst: readonly Tally[]): Text {
+function adviceOf(run: Run, prefix: Uint8Array, { from, to }: Diff, largestFirst: readonly Tally[]): Text {
   if (largestFirst.length === 0)
     return {
       note: "kvcli: keys that were created and then deleted are not shown; kvcli watch --at lists every change\n",
@@ -153,7 +153,7 @@ function adviceOf(run: Run, prefix: Uint8Array, { to }: Diff, largestFirst: read
     };
   // Revisions are not comparable across groups.
   const before =
-    typeof to === "number"
+    typeof from === "number" && typeof to === "number"
       ? deleted.firstRevision - 1
       : deleted.first && new Date(deleted.first.getTime() - 1);
   if (before === undefined) return "";

@@ -44,11 +44,11 @@ export async function keyHistory(run: Run): Promise<ExitCode> {
     count++;
   };
   const missing = await withClient(run, async (client) => {
-    await readRetained(run, client, { ...options, key }, add);
-    const last = (oldest?.revision ?? before ?? Number.POSITIVE_INFINITY) - 1;
-    let replaced =
-      oldest && (decoder || oldest.kind === "delete") ? await recordBefore(run, client, oldest) : undefined;
+    let replaced: KeyRecord | undefined;
     try {
+      await readRetained(run, client, { ...options, key }, add);
+      const last = (oldest?.revision ?? before ?? Number.POSITIVE_INFINITY) - 1;
+      if (oldest && (decoder || oldest.kind === "delete")) replaced = await recordBefore(run, client, oldest);
       if (count === limit) return NOTHING_MISSING;
       const untilMs = Math.min(period.untilMs, oldest?.time?.getTime() ?? period.untilMs);
       const older = await readOlder(run, client, { ...period, untilMs, last }, limit - count);

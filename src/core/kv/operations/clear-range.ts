@@ -17,7 +17,7 @@ import { operation } from "./operation.ts";
 import { READS_NO_VALUE } from "./value-cost.ts";
 
 const ZERO_BYTE = new Uint8Array(1);
-const NEW_KEY = "a key was created in the range after its keys were counted";
+export const NEW_KEY = "a key was created in the range after its keys were counted";
 
 /**
  * Deletes a range of any size. It counts the keys, and removes them at one revision if there are at most `stepKeys`. A larger

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import t from "tap";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { Client } from "../../../../src/client/client.ts";
+import { openClient } from "../../../../src/client/open.ts";
 import { text } from "../../../../src/client/text.ts";
 import { failure, KvdError } from "../../../../src/core/base/errors.ts";
 import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
@@ -92,4 +93,20 @@ t.test("a confirmed delete removes no key that its preview lacked", async (t) =>
   t.strictSame(await confirmAfter("del p/a; put p/new 1"), [1, "p/b\np/c\np/new\n"], "a replacement");
   t.strictSame(await confirmAfter("put p/a 2"), [0, ""], "a new value");
   t.strictSame(await confirmAfter("del p/a", "--limit", "2"), [0, "p/c\n"], "a key beyond the limit");
+});
+
+t.test("a confirmed delete of very many keys looks for new ones in the history", async (t) => {
+  const client = await openClient({ endpoints: cluster.endpoints(), timeoutMs: 60_000 });
+  t.teardown(() => client.close());
+  for (let first = 0; first <= 100_000; first += 10_000)
+    await client.putAll(Array.from({ length: 10_000 }, (_, at) => [`many/${first + at}`, ""] as const));
+  const confirmAfter = async (key: string) => {
+    const terminal = new FakeTerminal({ KVD_ENDPOINTS: cluster.endpoints().join(), KVD_TIMEOUT: "60s" });
+    terminal.typed = "y";
+    terminal.ask = () => client.put(key, "later").then(() => "y");
+    const { status } = await runOn(terminal, KVCLI, ["del", "--prefix", "many/"]);
+    return [status, (await client.get("many/0")).record !== undefined];
+  };
+  t.strictSame(await confirmAfter("many/new"), [1, true]);
+  t.strictSame(await confirmAfter("many/1"), [0, false]);
 });
