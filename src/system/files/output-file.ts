@@ -1,7 +1,8 @@
 // A rename replaces whatever has the name. To replace only the content, the rename has to aim at the file behind a link, and
 // the new file has to admit the readers of the old one.
 
-import { readlinkSync, type Stats, statSync } from "node:fs";
+import { randomUUID } from "node:crypto";
+import { existsSync, readlinkSync, type Stats, statSync } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { dirname, isAbsolute, join } from "node:path";
 import { localError } from "../../core/base/program-error.ts";
@@ -61,7 +62,7 @@ export async function keepAccess(
       .chown(present.uid, present.gid)
       .catch((cause) => Promise.reject(lost("its owner and group", cause)));
   const isKept = keepsAll || (present.mode & 0o007) === 0;
-  const missing = (isKept && copyAttributes(path, `${DESCRIPTORS}/${file.fd}`)) || [];
+  const missing = isKept ? copyAttributes(path, `${DESCRIPTORS}/${file.fd}`) : [];
   // With an ACL, the group's bits are its mask, which alone would let the group in.
   if (keepsAll ? missing.length > 0 : missing.includes("its ACL")) throw lost(missing.join(" and "));
   // The mode comes last, because chown clears some bits. A file system with one fixed mode, open to all users, may reject chmod.
@@ -93,17 +94,27 @@ export function targetOf(given: string): string {
     if (isAbsolute(next)) at = "/";
     names.unshift(...next.split("/"));
   }
-  const directory = statsOf(dirname(at));
-  for (const [link, uid] of foreign)
-    if (directory !== undefined && directory.uid !== uid && (directory.mode & 0o022) === 0)
-      throw foreignLink(link);
+  for (const [link, uid] of foreign) {
+    const directory = statSync(nearestDirectory(dirname(at)));
+    if (directory.uid !== uid && (directory.mode & 0o022) === 0) throw foreignLink(link);
+  }
   return at;
+}
+
+/** Throws as `targetOf` would for a new file in this directory, which may be missing. */
+export function refuseForeignLinks(directory: string): void {
+  targetOf(`${directory}/${randomUUID()}`);
+}
+
+/** The path itself, or its nearest existing ancestor. */
+export function nearestDirectory(path: string): string {
+  return existsSync(path) ? path : nearestDirectory(dirname(path));
 }
 
 function foreignLink(link: string): Error {
   return localError(
     "file",
-    `another user could have created the link '${link}', so it is not followed: specify the file itself`,
+    `another user could have created the link '${link}', so it is not followed: specify the path that it leads to`,
   );
 }
 

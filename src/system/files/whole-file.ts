@@ -177,8 +177,3 @@ export async function local<T>(path: string, act: () => Promise<T>): Promise<T> 
     throw localError("file", message, error);
   }
 }
-
-/** The path itself, or its nearest existing ancestor. */
-export function nearestDirectory(path: string): string {
-  return existsSync(path) ? path : nearestDirectory(dirname(path));
-}

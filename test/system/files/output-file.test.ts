@@ -3,8 +3,10 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { replaceTokenFile, waitingToken } from "../../../src/cli/kvadm/secrets/token-file.ts";
+import { KVADM } from "../../../src/cli/kvadm.ts";
 import { WholeFile } from "../../../src/system/files/whole-file.ts";
 import { formatToken, newToken } from "../../../src/system/io/principal-token.ts";
+import { runWith } from "../../framework/processes/run-at.ts";
 import { tempDirectory } from "../../framework/scope.ts";
 
 const USER = 54_321;
@@ -86,6 +88,13 @@ t.test("another user's link to a directory leads only where that user can write"
   for (const path of [join(dir, "service"), join(dir, "service/release"), outward, current])
     fs.lchownSync(path, USER, USER);
   await t.rejects(save(join(outward, "file")), /not followed/);
+  const lines = [
+    `backup run -E 127.0.0.1:1 --to ${outward}`,
+    `backup run -E 127.0.0.1:1 --to ${outward}/new/backup`,
+    `cluster new a=10.0.0.1 --out ${outward}/secrets`,
+    `cluster new a=127.0.0.1:7401 -f ${outward}/cluster.yaml`,
+  ];
+  for (const line of lines) t.match((await runWith(KVADM, line.split(" "), {})).stderr, /not followed/, line);
   t.same(fs.readdirSync(join(dir, "roots")), []);
   await save(join(current, "file"));
   t.equal(textOf(join(current, "file")), "new");

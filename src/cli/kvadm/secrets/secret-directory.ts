@@ -2,6 +2,7 @@ import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { localError, type ProgramError } from "../../../core/base/program-error.ts";
 import { AUTHORITY_CERT_FILE, AUTHORITY_CERT_MODE } from "../../../system/certificates/authority.ts";
+import { refuseForeignLinks } from "../../../system/files/output-file.ts";
 import { removeAbandoned, syncDirectory } from "../../../system/files/whole-file.ts";
 import { makeDirectories } from "../../../tools/dev/make-directories.ts";
 
@@ -14,6 +15,7 @@ export async function writeSecretDirectory(
   files: ReadonlyMap<string, string>,
 ): Promise<void> {
   const path = resolve(directory);
+  refuseForeignLinks(path);
   await refuseFull(directory);
   const part = `${path}.${process.pid}.part`;
   try {

@@ -2,6 +2,7 @@ import { chmodSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import type { Interface, Key } from "node:readline";
+import { targetOf } from "../../../system/files/output-file.ts";
 
 export const HISTORY_LINES_MAX = 1_000;
 /** A larger file is not loaded. */
@@ -126,7 +127,7 @@ export class HistoryFile {
       const all = readFileSync(this.#path, "utf8").split("\n").slice(0, -1);
       const lines = all.slice(-HISTORY_LINES_MAX);
       if (all.length > 2 * HISTORY_LINES_MAX)
-        writeFileSync(this.#path, `${lines.join("\n")}\n`, { mode: 0o600 });
+        writeFileSync(targetOf(this.#path), `${lines.join("\n")}\n`, { mode: 0o600 });
       return lines.reverse();
     } catch {
       return [];
@@ -137,7 +138,7 @@ export class HistoryFile {
   add(line: string): void {
     if (this.#path === undefined || line.trim() === "" || line.startsWith(" ")) return;
     try {
-      writeFileSync(this.#path, `${line}\n`, { flag: "a", mode: 0o600 });
+      writeFileSync(targetOf(this.#path), `${line}\n`, { flag: "a", mode: 0o600 });
       chmodSync(this.#path, 0o600);
     } catch {
       // The prompt works without a history file.

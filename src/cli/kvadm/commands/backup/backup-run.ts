@@ -11,6 +11,7 @@ import {
   invalidBackupNameReason,
   REMOTE_PREFIX,
 } from "../../../../core/kv/watched-backups.ts";
+import { refuseForeignLinks } from "../../../../system/files/output-file.ts";
 import { diskIdOf, diskSpace } from "../../../../system/io/disk-space.ts";
 import { IdleMemory } from "../../../../system/io/idle-memory.ts";
 import { SystemClock } from "../../../../system/io/system-clock.ts";
@@ -103,6 +104,7 @@ async function backUp(run: Run): Promise<Result> {
   const path = args.optionalPath("to");
   if (path === undefined) throw usageError("--to is missing: specify the backup's directory");
   refuseRemote(path, "--to");
+  refuseForeignLinks(path);
   if (args.has("every") && !args.flag("follow")) throw usageError("--every requires --follow");
   const everyMs = parseDuration(args.optionalText("every") ?? "3s", "--every");
   const settings = { ...(await settingsOf(run)), name: nameOf(run, path) };

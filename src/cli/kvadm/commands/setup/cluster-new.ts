@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { toHex } from "../../../../core/base/bytes.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import type { Address } from "../../../../core/base/seams.ts";
@@ -18,6 +18,7 @@ import {
 } from "../../../../node/settings/cluster-secrets.ts";
 import { keyOf } from "../../../../node/settings/node-keys-text.ts";
 import { AUTHORITY_CERT_FILE } from "../../../../system/certificates/authority.ts";
+import { refuseForeignLinks } from "../../../../system/files/output-file.ts";
 import { parseToken, type Token } from "../../../../system/io/principal-token.ts";
 import { readPrivateFile, readSavedText } from "../../../../system/io/private-file.ts";
 import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
@@ -93,6 +94,7 @@ async function createPlain(run: Run): Promise<Result> {
   const changed = !findsEarlierFile(run, path);
   const plan = changed ? fresh : orUsage(() => parseClusterFile(readSavedText(path).text, crypto));
   refuseOtherInitialMembers(path, initialMembersOf(plan), members);
+  if (changed) refuseForeignLinks(dirname(path));
   try {
     if (changed) await writeFile(path, formatClusterFile(plan), { flag: "wx", mode: 0o644 });
   } catch (error) {
