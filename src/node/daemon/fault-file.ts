@@ -1,6 +1,5 @@
 import { join } from "node:path";
 import { Worker } from "node:worker_threads";
-import { diskSpace } from "../../system/io/disk-space.ts";
 import type { Capture } from "../recorder/capture.ts";
 import { encodeCapture } from "../recorder/capture-file.ts";
 
@@ -12,26 +11,27 @@ const WAIT_MS_MAX = 1000;
 
 const WRITER = `
 const fs = require("node:fs");
-const { path, bytes, signal } = require("node:worker_threads").workerData;
+const { directory, path, bytes, signal } = require("node:worker_threads").workerData;
 try {
-  fs.writeFileSync(path + ".part", bytes, { mode: 0o600 });
-  fs.renameSync(path + ".part", path);
+  const { bavail, bsize, frsize = bsize } = fs.statfsSync(directory);
+  if (bavail * frsize >= 4 * bytes.length) {
+    fs.writeFileSync(path + ".part", bytes, { mode: 0o600 });
+    fs.renameSync(path + ".part", path);
+  }
 } finally {
   Atomics.store(signal, 0, 1);
   Atomics.notify(signal, 0);
 }`;
 
 /**
- * Saves the recording before the process exits, if it fits in a quarter of the free space. The disk may be hung, so the write
- * runs in another thread, for at most a second. The calling thread blocks, and therefore sends nothing more. Never throws.
+ * Saves the recording before the process exits, if it fits in a quarter of the free space. The disk may be hung, so all access
+ * to it runs in another thread, for at most a second. The calling thread blocks, and therefore sends nothing more. Never throws.
  */
 export function leaveCapture(directory: string, capture: () => Capture): void {
   const path = join(directory, FAULT_FILES[process.uptime() < STARTING_SECONDS ? "starting" : "running"]);
   try {
-    const bytes = encodeCapture(capture());
-    if (bytes.length > diskSpace(directory).freeBytes / 4) return;
     const signal = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
-    const workerData = { path, bytes, signal };
+    const workerData = { directory, path, bytes: encodeCapture(capture()), signal };
     new Worker(WRITER, { eval: true, execArgv: [], workerData }).unref();
     Atomics.wait(signal, 0, 0, WAIT_MS_MAX);
   } catch {
