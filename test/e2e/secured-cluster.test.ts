@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
 import { join } from "node:path";
 import t from "tap";
@@ -25,7 +25,16 @@ t.test(
     plain.close();
     const where = ["-E", cluster.endpoints().join(",")];
     const secrets = join(dir, "secrets");
-    t.match(await runProgram("kvadm", ["cluster", "secure", ...where, "--out", secrets]), { status: 0 });
+    const secure = () => runProgram("kvadm", ["cluster", "secure", ...where, "--out", secrets]);
+    await cluster.kill("n3");
+    t.match(await secure(), {
+      status: 3,
+      stderr: /nothing was changed, because all members must be running/,
+    });
+    t.notOk(existsSync(secrets));
+    cluster.start("n3");
+    await until("all members run", async () => (await cluster.kvadm("ok-to-stop", "n1")).status === 0);
+    t.match(await secure(), { status: 0 });
     t.notMatch(readFileSync(join(secrets, "n1.node"), "utf8"), /founder/, "only the log has the admin");
     const again = () =>
       runProgram(
@@ -36,8 +45,13 @@ t.test(
     await runProgram("kvadm", ["key", "revoke", "admin", ...where]);
     t.match(await again(), { stdout: /"changed":true/ }, "as after a run that wrote only the files");
     const refuse = async (when: string) => {
-      for (const line of ["create --id late --role admin", "rotate admin", "update admin --role read-only"]) {
-        const refused = await runProgram("kvadm", ["key", ...line.split(" "), ...where, "--timeout", "60s"]);
+      for (const line of [
+        "key create --id late --role admin",
+        "key rotate admin",
+        "key update admin --role read-only",
+        `member add n4 127.0.0.1:1 --file ${dir}/n4.join`,
+      ]) {
+        const refused = await runProgram("kvadm", [...line.split(" "), ...where, "--timeout", "60s"]);
         t.match(
           refused,
           { status: 5, stderr: /between kvadm cluster secure and the restart/ },

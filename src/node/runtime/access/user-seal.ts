@@ -31,10 +31,19 @@ export function sealRefusal(operation: Operation, file: UserSealFile, crypto: Cr
   const admin = grants ? file.read() : undefined;
   if (admin === undefined) return undefined;
   if (kind === "principal-create" && equalBytes(admin, sealedAdmin(operation, crypto))) return undefined;
+  return sealed("users cannot be created or changed", file);
+}
+
+/** A new member would have no seal. */
+export function additionRefusal(file: UserSealFile): Failure | undefined {
+  return file.read() && sealed("members cannot be added", file);
+}
+
+function sealed(what: string, file: UserSealFile): Failure {
   return failure(
     "forbidden",
     "not_applied",
-    "users cannot be created or changed between kvadm cluster secure and the restart with keys; " +
+    `${what} between kvadm cluster secure and the restart with keys; ` +
       `restart the nodes first, or to stay unencrypted, delete ${file.path} on every node`,
   );
 }

@@ -11,6 +11,7 @@ import type { ChangeMembersRequest, MemberStep } from "../../../core/wire/member
 import type { ReplyBody } from "../../../core/wire/reply-messages.ts";
 import type { LinkRights } from "../access/link-rights.ts";
 import type { LinkSources } from "../access/link-sources.ts";
+import { additionRefusal } from "../access/user-seal.ts";
 import type { Group } from "../groups/group.ts";
 import type { HealthChecks } from "../health/health-checks.ts";
 import type { NodeKeyring } from "../keys/node-keyring.ts";
@@ -42,7 +43,7 @@ interface WaitingChange {
   audit?: "adding" | "added";
 }
 
-interface Context extends Pick<GroupBase, "clock" | "consensus" | "identity" | "roster"> {
+interface Context extends Pick<GroupBase, "clock" | "consensus" | "identity" | "roster" | "userSeal"> {
   readonly auditNotes: AuditNotes;
   readonly disks: Pick<PeerDisks, "incarnationOf">;
   readonly keyring: NodeKeyring | undefined;
@@ -201,6 +202,8 @@ export class MemberChanges {
     }
     const { kind, name } = request.step;
     if (kind === "promote" && this.#isShutOut(name)) return asBody(endingKeyRefusal(name), isBegun);
+    const sealed = kind === "add" && this.#context.userSeal && additionRefusal(this.#context.userSeal);
+    if (sealed) return asBody(sealed, isBegun);
     if (request.dryRun) return this.#viewOf(next);
     if (waiting.audit !== "added") return this.#audit(waiting, next);
     this.#group.step({ kind: "change", membership: next });

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Client } from "../../../../client/client.ts";
 import { toHex } from "../../../../core/base/bytes.ts";
 import { CLUSTER_0_14 } from "../../../../core/base/cluster-version.ts";
-import { hasCode } from "../../../../core/base/errors.ts";
+import { hasCode, KvdError } from "../../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { formatEndpoint, isLoopback } from "../../../../core/base/text/endpoint-text.ts";
 import { keyTagOf } from "../../../../core/kv/access/certified.ts";
@@ -189,6 +189,10 @@ async function encrypt(
   let confirmed: readonly PrincipalItem[] = [];
   const earlier = await writeIfMissing(run, directory, endpoints, async () => {
     refuseWaiting(packaged);
+    for (const { address } of membership.members)
+      await client.ping(address).catch((error: unknown) => {
+        throw withAdvice(error, "nothing was changed, because all members must be running");
+      });
     const deps = { crypto: new SystemCrypto(), random: new SystemRandom() };
     const { principals } = await client.principals();
     // A concurrent run may have written the directory, and registered its admin.
@@ -204,7 +208,11 @@ async function encrypt(
   }
   const admin = readKeyFile(join(directory, ADMIN_KEY_FILE));
   const { isSealed, isNewAdmin } = await sealWith(run, client, admin, confirmed).catch((error: unknown) => {
-    if (!hasCode(error, "principal_exists")) throw error;
+    if (!hasCode(error, "principal_exists"))
+      throw withAdvice(
+        error,
+        `the keys are in '${directory}'; to finish, repeat the command with --if-missing`,
+      );
     // Nodes that got their keys from different directories could not communicate.
     if (earlier === undefined) rmSync(directory, { recursive: true });
     const own = earlier === undefined ? "was removed" : "must not be used";
@@ -237,17 +245,31 @@ async function encrypt(
 }
 
 /** Stops all changes to users, has the final ones confirmed, and then registers the admin. */
-async function sealWith(run: Run, client: Client, admin: Token, confirmed: readonly PrincipalItem[]) {
+async function sealWith(
+  run: Run,
+  client: Client,
+  admin: Token,
+  confirmed: readonly PrincipalItem[],
+): Promise<{ isSealed: boolean; isNewAdmin: boolean }> {
   const members = await pollMembers(client, timeoutOf(run));
   const isSealed = membersBefore(CLUSTER_0_14, upgradeOf(members)).length === 0;
   const seal = sealedAdmin({ id: admin.id, verifier: verifierOf(admin) }, new SystemCrypto());
   // In one order, so that the first of two concurrent runs wins at every node.
   for (const { address } of isSealed ? members : []) await client.operator.sealUsers(address, seal);
+  // A member that was added meanwhile needs the seal too.
+  const { membership } = await client.operator.members();
+  if (membership.members.some(({ name }) => members.every((polled) => polled.name !== name)))
+    return sealWith(run, client, admin, confirmed);
   const { principals } = await client.principals();
   const isRegistered = principals.some(({ keyTag }) => keyTag === keyTagOf(verifierOf(admin)));
   if (!isRegistered && !isDeepStrictEqual(principals.map(withoutGrace), confirmed.map(withoutGrace)))
     await confirmUsers(run, principals);
   return { isSealed, isNewAdmin: await registerAdmin(client, admin) };
+}
+
+function withAdvice(error: unknown, advice: string): unknown {
+  if (!(error instanceof KvdError)) return error;
+  return new KvdError({ ...error.failure, message: `${error.failure.message}; ${advice}` });
 }
 
 function withoutGrace({ graceLeftMs: _, ...principal }: PrincipalItem) {
