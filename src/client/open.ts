@@ -62,7 +62,12 @@ refuseSurplusArguments(Restore.prototype, { apply: 2 });
  * KVD_ENDPOINTS. Rejects with `bad_request` for invalid options, and also rejects if no socket can be opened
  * or the runtime's cipher fails its self-test.
  */
-export async function openClient(given: OpenOptions = {}): Promise<Client> {
+export function openClient(given: OpenOptions = {}): Promise<Client> {
+  return openWithAdvice(given, "openClient takes the option keyFile");
+}
+
+/** A program that takes its key in another way gives its own advice. */
+export async function openWithAdvice(given: OpenOptions, keyAdvice?: string): Promise<Client> {
   validateOptions("option", given, CLIENT_NAMES);
   const options = withAccess(given, environmentVariable);
   // Checked before the socket opens: a leaked socket would keep the process alive.
@@ -74,6 +79,7 @@ export async function openClient(given: OpenOptions = {}): Promise<Client> {
     ...system,
     openTransport: (options, deps) => new Endpoint(options, { ...deps, probe, fragmentedPackets }),
     credentials,
+    keyAdvice,
     readCredentials: () => credentialsOf(keyFile === undefined ? undefined : readKeyFileAgain(keyFile)),
   });
 }

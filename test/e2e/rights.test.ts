@@ -44,7 +44,7 @@ async function administer(t: Test, cluster: DevCluster, directory: string): Prom
     asAdmin(cluster, "key", "rotate", "app", "--out", keyFile, ...options);
   await rotate();
   t.match(await run("kvcli", "ls", "--key-file", keyFile), { status: 0, stdout: /^app\/a\n$/ });
-  t.match(await run("kvcli", "ls"), { status: 5, stderr: /--context/ });
+  t.match(await run("kvcli", "ls"), { status: 5, stderr: /need a key; pass one with --key-file;/ });
   const asRoot = [
     "--data-dir",
     join(directory, "n1"),

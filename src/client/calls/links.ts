@@ -78,6 +78,8 @@ export interface ClientSystem {
   readonly lookup?: Lookup;
   /** The key for an encrypted cluster. Without it the links are unencrypted. */
   readonly credentials?: Credentials | undefined;
+  /** How the caller can pass a key, for the error of a client that has none. */
+  readonly keyAdvice?: string | undefined;
   /** Reads the key again, after a node has refused it. Undefined if that fails. */
   readonly readCredentials?: (() => Credentials | undefined) | undefined;
   /** The largest datagram this host can send unfragmented. Defaults to a size that is safe on every path. */
@@ -414,7 +416,8 @@ export class Links implements LinkHandler {
     if (reason === "closed_by_peer") return this.#forget(node, link, 0);
     if (reason === "no_answer" || reason === "silent") this.#names.invalidate(node.address);
     if (reason === "refused") this.#noteRefusal(node, `refused: ${refusalText(detail)}`);
-    if (reason === "hint") this.#noteRefusal(node, hintText(detail));
+    const advice = detail[0] === HINT.encryptedOnly ? this.#system.keyAdvice : undefined;
+    if (reason === "hint") this.#noteRefusal(node, `${hintText(detail)}${advice ? `; ${advice}` : ""}`);
     if (isForeign) this.#noteRefusal(node, OTHER_CLUSTER);
     // A node that has just joined or started may not have learned this key yet.
     const isRefusal = reason === "refused" || (reason === "hint" && detail[0] !== HINT.noPrincipalsYet);

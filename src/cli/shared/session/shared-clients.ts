@@ -1,5 +1,5 @@
 import type { Client } from "../../../client/client.ts";
-import { openClient } from "../../../client/open.ts";
+import { openWithAdvice } from "../../../client/open.ts";
 import type { ClientOptions } from "../../../client/options.ts";
 import type { Root } from "./root-client.ts";
 
@@ -7,7 +7,7 @@ import type { Root } from "./root-client.ts";
 export type AccessOptions = ClientOptions & { readonly root?: Root };
 
 export async function openAccess({ root, ...options }: AccessOptions): Promise<Client> {
-  if (root === undefined) return openClient(options);
+  if (root === undefined) return openWithAdvice(options);
   // Loaded lazily, because it pulls in the node key parser.
   return (await import("./root-client.ts")).openRootClient(options, root);
 }
