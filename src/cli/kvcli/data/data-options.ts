@@ -161,7 +161,7 @@ export function readOptionsOf(run: Run): Omit<ReadOptions, "timeoutMs" | "signal
 
 function levelOf(run: Run): ReadLevel {
   const text =
-    run.args.optionalText("consistency") ?? run.terminal.environment["KVD_CONSISTENCY"] ?? "linearizable";
+    run.args.optionalText("consistency") ?? (run.terminal.environment["KVD_CONSISTENCY"] || "linearizable");
   const level = choiceOf(text, READ_LEVELS);
   if (level !== undefined) return level;
   throw usageError(`KVD_CONSISTENCY: '${text}' is not one of ${READ_LEVELS.join(", ")}`);

@@ -74,6 +74,9 @@ function rolesOf(program: CommandTree, argv: readonly string[]): readonly Role[]
   const roles: Role[] = [];
   let valuesDue = 0;
   for (const [at, word] of argv.entries()) {
+    // The first word after `--` would become the value.
+    if (word === "--" && valuesDue > 0)
+      throw usageError("the option before -- needs a value; if that starts with a dash, write --NAME=VALUE");
     if (word === "--") return [...roles, "end", ...argv.slice(at + 1).map((): Role => "argument")];
     if (called.some((command) => command.at === at)) continue;
     const isArgument = ARGUMENT.test(word) || DASHES.test(word);

@@ -24,7 +24,7 @@ export const GLOBAL_OPTIONS: Readonly<Record<string, Options>> = {
   },
   timeout: {
     type: "string",
-    describe: "stop waiting after this time [no limit; each request has KVD_TIMEOUT, or 5s]",
+    describe: "stop waiting after this time [most commands: no limit; each request: KVD_TIMEOUT, or 5s]",
   },
   quiet: { alias: "q", type: "boolean", describe: "suppress the result and only set the exit code" },
 };

@@ -137,7 +137,7 @@ function areAllUnknown(hosts: readonly string[], waitMs: number): Promise<boolea
 /** How long one request may take, in ms. */
 export function timeoutOf(run: Run, defaultMs = TIMEOUT_MS): number {
   const text = run.terminal.environment["KVD_TIMEOUT"];
-  return timeLimitOf(run) ?? (text === undefined ? defaultMs : parseDuration(text, "KVD_TIMEOUT"));
+  return timeLimitOf(run) ?? (text ? parseDuration(text, "KVD_TIMEOUT") : defaultMs);
 }
 
 /** The `--timeout` of the command or its script, in ms. Only this ends a wait or a stream; KVD_TIMEOUT never does. */

@@ -2,6 +2,7 @@ import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";
 import type { Command, Run } from "../program/command.ts";
+import { EXIT_CODES } from "../program/exit-codes.ts";
 import { timeLimitOf } from "./session.ts";
 
 /** Lets a request that times out by itself report its cause first. */
@@ -9,8 +10,11 @@ export const GRACE_MS = 500;
 
 type Handler = NonNullable<Command["run"]>;
 
-/** Ends a command at `--timeout`. One that makes only a few requests needs no such limit, because they time out then. */
-export function timeLimited(handler: Handler): Handler {
+/**
+ * Ends a command at `--timeout`. One that makes only a few requests needs no such limit, because they time out then. For an
+ * endless view, that is no failure.
+ */
+export function timeLimited(handler: Handler, isEndless = false): Handler {
   return async (run) => {
     const limitMs = timeLimitOf(run);
     if (limitMs === undefined) return handler(run);
@@ -20,6 +24,7 @@ export function timeLimited(handler: Handler): Handler {
     try {
       return await handler({ ...run, timeUp });
     } catch (cause) {
+      if (timeUp.aborted && isEndless) return EXIT_CODES.done;
       throw timeUp.aborted ? notFinished(run, cause) : cause;
     } finally {
       timer.cancel();
@@ -33,7 +38,7 @@ export function notFinished({ args, session }: Run, cause: unknown): ProgramErro
     cause instanceof KvdError ? cause.failure : cause instanceof ProgramError ? cause.details : {};
   const partly = outcome === "unknown" ? ", and may have been applied in part" : "";
   return new ProgramError(
-    `not finished after ${args.optionalText("timeout") ?? session?.timeout}${partly}; repeat it with a longer --timeout, or none`,
+    `not finished after ${args.optionalText("timeout") ?? session?.timeout}${partly}; repeat it with a longer --timeout, or check the cluster with kvadm doctor`,
     { reason: partly ? "unknown" : "notApplied", code: "timeout", cause },
   );
 }

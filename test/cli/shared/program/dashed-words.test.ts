@@ -98,6 +98,7 @@ t.test("a job that would not run as written is refused", async (t) => {
     ["elect n v --", /no command follows/],
     ["elect n -- job", /value is missing/],
     ["lock -- job", /name is missing/],
+    ["lock job --value -- uploader sync data", /option before -- needs a value/],
     ["lock n job --timeout 30s", /put -- before the command/],
     ["lock n job -- daily", /put -- before the command/],
     ["lock -- sh -c job", /name is missing/],

@@ -44,13 +44,15 @@ t.test("--timeout ends every command that could run on, also in a script", async
     });
     return runOn(terminal, program, `${line} --timeout 1s`.trim().split(" "));
   };
-  const [script, ...streams] = await Promise.all([
+  const [script, top, status, ...unfinished] = await Promise.all([
     run(KVCLI, "", "wait never\n"),
-    run(KVCLI, "latency --count 100000"),
     run(KVADM, "top --period 1m"),
     run(KVADM, "status --watch"),
+    run(KVADM, "top --period 1m --count 2"),
+    run(KVCLI, "latency --count 100000"),
     run(KVADM, `backup run --follow --to ${tempDirectory(t)}`),
   ]);
   t.match(script, { status: 1, stderr: /timed out waiting/ });
-  for (const { status, stderr } of streams) t.ok(status === 3 || status === 4, stderr);
+  for (const view of [top, status]) t.match(view, { status: 0 });
+  for (const { status, stderr } of unfinished) t.ok(status === 3 || status === 4, stderr);
 });

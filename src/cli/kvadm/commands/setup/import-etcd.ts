@@ -5,7 +5,8 @@ import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import { warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
-import { timeLimitOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { timeoutOf, withClient } from "../../../shared/session/session.ts";
+import { timeLimited } from "../../../shared/session/time-limit.ts";
 
 /** Per-request timeout. A busy etcd can take several seconds to return a large page. */
 const TIMEOUT_MS = 30_000;
@@ -32,11 +33,11 @@ export const importEtcdCommand: Command = {
     ["$0 import-etcd etcd1:2379", "stop etcd's clients first; repeat the command if it is interrupted"],
     ["$0 import-etcd etcd1:2379 --cacert ca.crt --cert client.crt --key client.key", "with TLS"],
   ],
-  run: importEtcd,
+  run: timeLimited(importEtcd),
 };
 
 async function importEtcd(given: Run): Promise<Result> {
-  const timeoutMs = timeLimitOf(given) ?? TIMEOUT_MS;
+  const timeoutMs = timeoutOf(given, TIMEOUT_MS);
   const run = { ...given, args: given.args.with("timeout", `${timeoutMs}ms`) };
   const isDryRun = run.args.flag("dry-run");
   // Other commands should not pay for loading HTTP/2 and TLS.

@@ -49,7 +49,7 @@ export const netCommand: Command = {
     ["$0 net -o json", "for scripts"],
   ],
   commands: [decodeCommand],
-  run: (run) => (run.args.flag("watch") ? timeLimited(net) : net)(run),
+  run: (run) => (run.args.flag("watch") ? timeLimited(net, true) : net)(run),
 };
 
 function net(run: Run): Promise<Result | ExitCode> {

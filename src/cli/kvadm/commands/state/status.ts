@@ -69,7 +69,7 @@ export const statusCommand: Command = {
     ["$0 status -w", "live"],
     ["$0 status -q || echo down", "check that the cluster is available"],
   ],
-  run: (run) => (run.args.flag("watch") ? timeLimited(status) : status)(run),
+  run: (run) => (run.args.flag("watch") ? timeLimited(status, true) : status)(run),
 };
 
 async function status(run: Run): Promise<ExitCode> {

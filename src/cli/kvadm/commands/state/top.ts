@@ -58,7 +58,7 @@ export const topCommand: Command = {
     ["$0 top --by principal", "live: who sends the most requests"],
     ["$0 top --by prefix --depth 2 --sort bytes -o json", "once: the prefixes with the most traffic"],
   ],
-  run: timeLimited(top),
+  run: (run) => timeLimited(top, !run.args.has("count"))(run),
 };
 
 function top(run: Run): Promise<ExitCode> {

@@ -112,19 +112,26 @@ export function restoreCases(t: Test, fixture: BackupFixture): void {
     });
   });
 
-  t.test("a relative time is refused if the local clock differs from the cluster's", async (t) => {
-    await backup("run --to @/age");
-    const { now } = Date;
-    t.capture(SystemClock.prototype, "wallMs", () => Date.now());
-    t.teardown(() => void Object.assign(Date, { now }));
-    const refusal = { status: 2, stderr: /--at 1ms is \S+ by this machine's clock, but \S+ by/ };
-    for (const byMs of [HOUR_MS, -HOUR_MS]) {
-      Date.now = () => now() + byMs;
-      t.match(await restoreKeys("twice --at 1ms --dry-run"), refusal);
-    }
-    t.match(await backup("restore @/age --at 1ms --out @/none.snap"), refusal);
-    t.match(await restoreKeys(`twice --at ${new Date(now()).toISOString()} --dry-run`), { status: 0 });
-  });
+  t.test(
+    "an age counts from the cluster's clock, and is refused if a backup is ahead of the local one",
+    async (t) => {
+      await backup("run --to @/age");
+      const { now } = Date;
+      t.capture(SystemClock.prototype, "wallMs", () => Date.now());
+      t.teardown(() => void Object.assign(Date, { now }));
+      for (const byMs of [HOUR_MS, -HOUR_MS]) {
+        Date.now = () => now() + byMs;
+        const { stderr } = await restoreKeys("twice --at 1ms --dry-run");
+        const time = /(\S+) is revision/.exec(stderr)?.[1] ?? "";
+        t.ok(Math.abs(Date.parse(time) - now()) < HOUR_MS / 2, stderr);
+      }
+      t.match(await backup("restore @/age --at 1ms --out @/none.snap"), {
+        status: 2,
+        stderr: /is ambiguous/,
+      });
+      t.match(await restoreKeys(`twice --at ${new Date(now()).toISOString()} --dry-run`), { status: 0 });
+    },
+  );
 
   t.test("a gap in the history is reported, triggers a full backup, and cannot be restored", async (t) => {
     await backup("run --to @/gap");
