@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { chmodSync, copyFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import { chmodSync, cpSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import t from "tap";
 
@@ -19,7 +19,8 @@ t.test("a bench builds kvd only if a source has changed since the last build", a
   const script = join(root, "scripts/run.mjs");
   const lastOutput = join(root, "build/client/package.json");
   chmodSync(join(root, "tools/npm"), 0o755);
-  for (const path of ["scripts/run.mjs", "scripts/ensure-build.mjs"]) copyFileSync(path, join(root, path));
+  for (const path of ["scripts/run.mjs", "scripts/ensure-build.mjs", "scripts/test-runner/isolation.mjs"])
+    cpSync(path, join(root, path));
   const env = { PATH: `${join(root, "tools")}${delimiter}${process.env["PATH"]}` };
   const bench = () => execFileSync(process.execPath, [script, "bench", "micro"], { env, encoding: "utf8" });
   /** The times of files advance in steps, so it waits for one step before the build's end and one after it. */
