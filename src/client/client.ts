@@ -85,6 +85,7 @@ import type {
 } from "./options.ts";
 import { compactHistory } from "./past/compact.ts";
 import { Diff } from "./past/diff.ts";
+import { historyOf } from "./past/history.ts";
 import { Restore, type RestoreSource } from "./past/restore.ts";
 import { firstRetainedAfter, positionAfter, revisionsOf } from "./past/revisions.ts";
 import { countKeys } from "./ranges/count.ts";
@@ -129,7 +130,6 @@ import { type Update, updateJson } from "./update-json.ts";
 import { UpdateQueue } from "./update-queue.ts";
 import { changesPage } from "./watches/changes.ts";
 import type { CurrentWatch } from "./watches/current-watch.ts";
-import { historyOf } from "./watches/history.ts";
 import { revisionAt } from "./watches/revision-at.ts";
 import type { Watch } from "./watches/watch.ts";
 import type { WatchPosition } from "./watches/watch-position.ts";

@@ -1,6 +1,7 @@
 // A rename replaces whatever has the name. To replace only the content, the rename has to aim at the file behind a link, and
 // the new file has to admit the readers of the old one.
 
+import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { existsSync, readlinkSync, type Stats, statSync } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
@@ -62,7 +63,7 @@ export async function keepAccess(
       .chown(present.uid, present.gid)
       .catch((cause) => Promise.reject(lost("its owner and group", cause)));
   const isKept = keepsAll || (present.mode & 0o007) === 0;
-  const missing = isKept ? copyAttributes(path, `${DESCRIPTORS}/${file.fd}`) : [];
+  const missing = isKept ? (copyAttributes(path, `${DESCRIPTORS}/${file.fd}`) ?? markedAttributes(path)) : [];
   // With an ACL, the group's bits are its mask, which alone would let the group in.
   if (keepsAll ? missing.length > 0 : missing.includes("its ACL")) throw lost(missing.join(" and "));
   // The mode comes last, because chown clears some bits. A file system with one fixed mode, open to all users, may reject chmod.
@@ -109,6 +110,12 @@ export function refuseForeignLinks(directory: string): void {
 /** The path itself, or its nearest existing ancestor. */
 export function nearestDirectory(path: string): string {
   return existsSync(path) ? path : nearestDirectory(dirname(path));
+}
+
+/** `ls` prints a plus after the mode of a file with an ACL. On macOS, extended attributes replace that with `@`. */
+function markedAttributes(path: string): readonly string[] {
+  const mark = spawnSync("ls", ["-ld", "--", path], { encoding: "utf8" }).stdout?.[10];
+  return mark === "+" ? ["its ACL"] : mark === "@" ? ["its extended attributes"] : [];
 }
 
 function foreignLink(link: string): Error {

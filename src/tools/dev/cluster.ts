@@ -8,7 +8,6 @@ import { KvdError } from "../../core/base/errors.ts";
 import { usageError } from "../../core/base/program-error.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { parseEndpoint } from "../../core/base/text/endpoint-text.ts";
-import { refuseForeignLinks } from "../../system/files/output-file.ts";
 import { pause } from "../../system/io/system-timers.ts";
 import type { ProcessState } from "../../system/processes/process-identity.ts";
 import { signalProcess, stateOf } from "../../system/processes/process-identity.ts";
@@ -376,7 +375,6 @@ export function numberedNames(count: number): readonly string[] {
 
 async function createNodes(options: NewCluster): Promise<readonly NodeEntry[]> {
   const { dir, names, advertised, isEncrypted = false, run = runToEnd } = options;
-  refuseForeignLinks(dir);
   makeDirectories(dir);
   refuseForeign(dir);
   const entries = await newEntries(dir, names);

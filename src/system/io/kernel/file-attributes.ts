@@ -1,4 +1,3 @@
-import { spawnSync } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { type AttributeCalls, libc } from "./libc.ts";
 
@@ -11,30 +10,21 @@ const FS_IOC_GETFLAGS = 0x8008_6601;
 const FS_IOC_SETFLAGS = 0x4008_6602;
 /** The flags s, u, c, S, d and A of chattr. A file with i or a cannot be replaced. */
 const USER_FLAGS = 0xcf;
-const MARKS: Readonly<Record<string, readonly string[]>> = {
-  "+": ["its ACL"],
-  "@": ["its extended attributes"],
-};
 
 /**
  * Gives a new file, named by the link to its descriptor, the ACL, security label, other extended attributes and chattr flags of the file `from`. Returns a
- * description of each that could not be copied.
+ * description of each that could not be copied, or undefined if this system lacks the calls.
  */
-export function copyAttributes(from: string, to: string): readonly string[] {
+export function copyAttributes(from: string, to: string): readonly string[] | undefined {
   let calls: AttributeCalls | undefined;
   try {
     calls = libc().attributes;
   } catch {
     // A client may be installed without koffi.
   }
-  if (calls === undefined) return MARKS[markOf(from)] ?? [];
+  if (calls === undefined) return undefined;
   const lostFlags = copyFlags(calls, from, to) ? [] : ["its chattr flags"];
   return [...copyExtended(calls, from, to), ...lostFlags];
-}
-
-/** What `ls` prints after a file's mode. */
-function markOf(path: string): string {
-  return spawnSync("ls", ["-ld", "--", path], { encoding: "utf8" }).stdout?.[10] ?? "";
 }
 
 function copyExtended(calls: AttributeCalls, from: string, to: string): readonly string[] {

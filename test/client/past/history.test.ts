@@ -1,6 +1,6 @@
 import t from "tap";
+import { historyOf } from "../../../src/client/past/history.ts";
 import type { PastSource } from "../../../src/client/past/revisions.ts";
-import { historyOf } from "../../../src/client/watches/history.ts";
 import type { Question } from "../../../src/core/calls/question.ts";
 import { EMPTY_MAP } from "../../../src/core/kv/shards/map.ts";
 import { text } from "../../framework/fixtures/test-state.ts";

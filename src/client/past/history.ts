@@ -11,11 +11,11 @@ import { atOf } from "../arguments/past.ts";
 import type { Caller } from "../calls/caller.ts";
 import { atKey } from "../calls/target.ts";
 import type { Bytes, HistoryOptions, RequestOptions } from "../options.ts";
-import { layoutOf, type PastSource } from "../past/revisions.ts";
 import type { KeyChange } from "../replies.ts";
-import { revisionAt } from "./revision-at.ts";
-import { changesIn, isArrival, reachAt, type Tenure, tenuresOf } from "./tenures.ts";
-import { changeOf } from "./watch-poll.ts";
+import { revisionAt } from "../watches/revision-at.ts";
+import { changesIn, isArrival, reachAt, type Tenure, tenuresOf } from "../watches/tenures.ts";
+import { changeOf } from "../watches/watch-poll.ts";
+import { layoutOf, type PastSource } from "./revisions.ts";
 
 /** Iterates over a key's changes, newest first. Throws synchronously for an invalid key or unknown option. */
 export function historyOf(source: PastSource, key: Bytes, options: HistoryOptions) {
