@@ -3,7 +3,7 @@
 
 import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { existsSync, readlinkSync, type Stats, statSync } from "node:fs";
+import { readlinkSync, type Stats, statSync } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { dirname, isAbsolute, join } from "node:path";
 import { localError } from "../../core/base/program-error.ts";
@@ -77,7 +77,6 @@ export async function keepAccess(
  */
 export function targetOf(given: string): string {
   const names = (isAbsolute(given) ? given : `${process.cwd()}/${given}`).split("/");
-  const foreign = new Map<string, number>();
   let [at, links, isExposed] = ["/", 0, false];
   for (let name = names.shift(); name !== undefined; name = names.shift()) {
     const entry = join(at, name);
@@ -90,14 +89,10 @@ export function targetOf(given: string): string {
     }
     if (++links > LINKS_MAX) throw notRegular(given);
     if (isLast && (isExposed || isForeign(stats))) throw foreignLink(entry);
-    if (isForeign(stats)) foreign.set(entry, stats.uid);
+    if (isForeign(stats) && !mayWriteIn(entry, stats.uid)) throw foreignLink(entry);
     const next = readlinkSync(entry);
     if (isAbsolute(next)) at = "/";
     names.unshift(...next.split("/"));
-  }
-  for (const [link, uid] of foreign) {
-    const directory = statSync(nearestDirectory(dirname(at)));
-    if (directory.uid !== uid && (directory.mode & 0o022) === 0) throw foreignLink(link);
   }
   return at;
 }
@@ -107,9 +102,9 @@ export function refuseForeignLinks(directory: string): void {
   targetOf(`${directory}/${randomUUID()}`);
 }
 
-/** The path itself, or its nearest existing ancestor. */
-export function nearestDirectory(path: string): string {
-  return existsSync(path) ? path : nearestDirectory(dirname(path));
+function mayWriteIn(directory: string, uid: number): boolean {
+  const stats = statSync(directory, { throwIfNoEntry: false });
+  return stats !== undefined && (stats.uid === uid || (stats.mode & 0o022) !== 0);
 }
 
 /** `ls` prints a plus after the mode of a file with an ACL. On macOS, extended attributes replace that with `@`. */

@@ -177,3 +177,8 @@ export async function local<T>(path: string, act: () => Promise<T>): Promise<T> 
     throw localError("file", message, error);
   }
 }
+
+/** The path itself, or its nearest existing ancestor. */
+export function nearestDirectory(path: string): string {
+  return existsSync(path) ? path : nearestDirectory(dirname(path));
+}

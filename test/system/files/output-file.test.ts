@@ -98,4 +98,6 @@ t.test("another user's link to a directory leads only where that user can write"
   t.same(fs.readdirSync(join(dir, "roots")), []);
   await save(join(current, "file"));
   t.equal(textOf(join(current, "file")), "new");
+  fs.mkdirSync(join(current, "backup"), 0o700);
+  await t.resolves(save(join(current, "backup/file")), "root's directory in there");
 });

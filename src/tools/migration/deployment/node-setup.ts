@@ -16,8 +16,8 @@ import { dataDirectoryProblem } from "../../../node/storage/directory/data-direc
 import { SnapshotFileError } from "../../../node/storage/snapshots/snapshot-file.ts";
 import { restoredClusterId } from "../../../node/storage/state/initial-state.ts";
 import type { AuthStore } from "../../../system/etcd-protocol/auth-store.ts";
-import { nearestDirectory } from "../../../system/files/output-file.ts";
 import { asOwner } from "../../../system/files/owner.ts";
+import { nearestDirectory } from "../../../system/files/whole-file.ts";
 import { diskSpace } from "../../../system/io/disk-space.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../system/io/system-random.ts";

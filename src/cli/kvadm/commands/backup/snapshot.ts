@@ -14,7 +14,7 @@ import {
   restoredState,
   type SnapshotOrigin,
 } from "../../../../node/storage/state/initial-state.ts";
-import { nearestDirectory } from "../../../../system/files/output-file.ts";
+import { nearestDirectory } from "../../../../system/files/whole-file.ts";
 import { SystemCrypto } from "../../../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../../../system/io/system-random.ts";
 import { titledText } from "../../../../system/text/table.ts";
