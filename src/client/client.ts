@@ -557,7 +557,7 @@ export class Client {
 
   /** A key's changes in the retained window, newest first. */
   history(key: Bytes, options: HistoryOptions = {}): AsyncGenerator<KeyChange, void, undefined> {
-    return historyOf(this.#past, key, ownCopy(options));
+    return historyOf(this.#caller, key, ownCopy(options));
   }
 
   /**

@@ -11,6 +11,7 @@ import type { Operation, Result } from "../../core/kv/command.ts";
 import { invalidReason } from "../../core/kv/command.ts";
 import type { ShardMap } from "../../core/kv/shards/map.ts";
 import type { Reply } from "../../core/wire/reply-messages.ts";
+import type { Consistency } from "../../core/wire/request-messages.ts";
 import { forbiddenChange, forbiddenRequest } from "../../core/wire/request-rights.ts";
 import { objectOf } from "../arguments/misuse.ts";
 import { withOwnBytes } from "../arguments/operations.ts";
@@ -90,6 +91,14 @@ export class Caller {
   /** The client's copy of the shard map. Refreshed after each `moved` response. */
   get map(): ShardMap {
     return this.#session.calls.directory.shards.map;
+  }
+
+  /** Updates the copy of the shard map. A client that refuses sharded keys keeps none. */
+  async fetchMap(target: Target, consistency: Consistency, options: AskOptions): Promise<ShardMap> {
+    if (this.isOnlyUnsharded) return this.map;
+    const { body } = await this.ask(target, { kind: "map", known: 0, consistency }, options);
+    this.#session.calls.directory.learnMap(body.content);
+    return this.map;
   }
 
   /** How many times the client has switched to a restored cluster. */

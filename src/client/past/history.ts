@@ -10,25 +10,24 @@ import { READ_NAMES } from "../arguments/option-names.ts";
 import { atOf } from "../arguments/past.ts";
 import type { Caller } from "../calls/caller.ts";
 import { atKey } from "../calls/target.ts";
-import type { Bytes, HistoryOptions, RequestOptions } from "../options.ts";
+import type { Bytes, HistoryOptions } from "../options.ts";
 import type { KeyChange } from "../replies.ts";
 import { revisionAt } from "../watches/revision-at.ts";
 import { changesIn, isArrival, reachAt, type Tenure, tenuresOf } from "../watches/tenures.ts";
 import { changeOf } from "../watches/watch-poll.ts";
-import { layoutOf, type PastSource } from "./revisions.ts";
+import { layoutIn } from "./revisions.ts";
 
 /** Iterates over a key's changes, newest first. Throws synchronously for an invalid key or unknown option. */
-export function historyOf(source: PastSource, key: Bytes, options: HistoryOptions) {
+export function historyOf(caller: Caller, key: Bytes, options: HistoryOptions) {
   consistencyOf(options, READ_NAMES.history);
-  return walk(source, bytesOf(key), { ...options });
+  return walk(caller, bytesOf(key), { ...options });
 }
 
 async function* walk(
-  source: PastSource,
+  caller: Caller,
   key: Uint8Array,
   options: HistoryOptions,
 ): AsyncGenerator<KeyChange, void, undefined> {
-  const { caller } = source;
   let left = options.limit === undefined ? Number.POSITIVE_INFINITY : wholeNumber(options.limit, "limit");
   let tooOld: unknown;
   try {
@@ -41,9 +40,9 @@ async function* walk(
     if (!hasCode(error, "compacted")) throw error;
     tooOld = error;
   }
-  // The former groups are read linearizably, and a weaker read must work without a quorum.
-  const isDone = left === 0 || consistencyOf(options, READ_NAMES.history).level !== "linearizable";
-  const former = isDone ? [] : await formerTenures(source, key, requestOptionsOf(options));
+  // The former groups are read linearizably, and a stale read must work without a quorum.
+  const former =
+    left === 0 || options.consistency === "stale" ? [] : await formerTenures(caller, key, options);
   const { atMs = Number.POSITIVE_INFINITY } = atOf(options, "before");
   const isWanted = (change: KeyChange): boolean =>
     change.revision < (options.before || Number.POSITIVE_INFINITY) && (change.time?.getTime() ?? 0) <= atMs;
@@ -63,14 +62,15 @@ async function* walk(
 
 /** The key's retained tenures in other groups, the latest first. */
 async function formerTenures(
-  source: PastSource,
+  caller: Caller,
   key: Uint8Array,
-  how: RequestOptions,
+  options: HistoryOptions,
 ): Promise<readonly Tenure[]> {
+  const how = requestOptionsOf(options);
   // The map must be current, because a key that has moved back is served without a hint of that.
-  const [share] = (await layoutOf(source, { start: key, end: keyAfter(key) }, how)).flat();
-  const { caller } = source;
-  const { map } = caller;
+  const consistency = consistencyOf({ consistency: options.consistency ?? "linearizable" });
+  const map = await caller.fetchMap(readTarget(options), consistency, how);
+  const [share] = layoutIn(map, { start: key, end: keyAfter(key) }).flat();
   if (share === undefined || !map.past.some((move) => isArrival(move, share))) return [];
   const tenures = await tenuresOf(map.past, share, reachAt(caller, 1, how));
   return tenures.filter(({ since, until }) => until !== undefined && since < until);

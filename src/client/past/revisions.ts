@@ -3,6 +3,7 @@ import type { GroupId } from "../../core/base/ids.ts";
 import { pointInTimeOf } from "../../core/base/text/point-in-time.ts";
 import { wholeNumberOf } from "../../core/base/text/whole-number.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
+import type { ShardMap } from "../../core/kv/shards/map.ts";
 import { hasPrefix } from "../../core/kv/shards/shard.ts";
 import { requestOptionsOf } from "../arguments/deadline.ts";
 import { misuse, objectOf, wholeNumber } from "../arguments/misuse.ts";
@@ -35,7 +36,10 @@ export async function layoutOf(
   how: RequestOptions,
 ): Promise<Layout> {
   await source.shards.view(how);
-  const { map } = source.caller;
+  return layoutIn(source.caller.map, interval);
+}
+
+export function layoutIn(map: ShardMap, interval: KeyInterval): Layout {
   // The history of a merged prefix is still in its former groups.
   const merged = map.past.filter(({ prefix }) =>
     map.prefixes.every((other) => !hasPrefix(prefix, other.prefix) && !hasPrefix(other.prefix, prefix)),

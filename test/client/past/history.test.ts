@@ -1,6 +1,6 @@
 import t from "tap";
+import type { Caller } from "../../../src/client/calls/caller.ts";
 import { historyOf } from "../../../src/client/past/history.ts";
-import type { PastSource } from "../../../src/client/past/revisions.ts";
 import type { Question } from "../../../src/core/calls/question.ts";
 import { EMPTY_MAP } from "../../../src/core/kv/shards/map.ts";
 import { text } from "../../framework/fixtures/test-state.ts";
@@ -16,8 +16,8 @@ async function walk(options: { readonly limit?: number; readonly before?: number
     const events = Array.from({ length: count }, (_, index) => eventAt(first - index));
     return { body: { events, more: first > count } };
   };
-  const source = { caller: { ask, map: EMPTY_MAP }, shards: { view: async () => undefined } };
-  for await (const change of historyOf(source as unknown as PastSource, "a", options)) {
+  const caller = { ask, fetchMap: async () => EMPTY_MAP };
+  for await (const change of historyOf(caller as unknown as Caller, "a", options)) {
     t.equal(change.kind, change.revision % 2 === 0 ? "delete" : "put");
     seen.push(change.revision);
   }

@@ -82,7 +82,9 @@ t.test("a diff and a key's history reach every state, through splits and merges"
         );
       }
     for (const [key, expected] of values) {
-      const changes = await ended(Array.fromAsync(newcomer.history(key)));
+      const changes = await ended(
+        Array.fromAsync(newcomer.history(key, { consistency: groups === 0 ? "sequential" : "linearizable" })),
+      );
       t.strictSame(
         changes.map((change) => (change.kind === "put" ? text(change.record.value) : "0")),
         expected,
