@@ -138,7 +138,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   client: {
     layers: ["arguments", "calls", "ranges", "watches", "live", "locks", "past"],
     parts: ["base", "kv", "transport", "wire", "admission", "calls"],
-    exceptions: { "src/client/open.ts": { parts: ["io"] } },
+    exceptions: { "src/client/open.ts": { parts: ["io"] }, "src/client/socket-client.ts": { parts: ["io"] } },
   },
   certificates: { parts: ["base", "kv", "io"], outside: ["@peculiar/*", "node:*"] },
   "http-api": {

@@ -1,6 +1,6 @@
 import type { Client } from "../../../client/client.ts";
-import { openWithAdvice } from "../../../client/open.ts";
 import type { ClientOptions } from "../../../client/options.ts";
+import { openWithAdvice } from "../../../client/socket-client.ts";
 import type { Root } from "./root-client.ts";
 
 /** With `root`, a member's keys take the place of an access key. */
