@@ -142,7 +142,7 @@ const kubespray: Site = {
       .join(""),
   start: "systemctl enable --now etcd etcd-events",
   urls: ["https://10.0.0.1:2383"],
-  before: "kvadm migrate plan 2>&1 | grep 'several clusters'",
+  before: "kvadm migrate plan 2>&1 | grep 'several etcd clusters'",
   plan: "etcd-events.service",
   onKvd: "systemctl is-active etcd",
 };
@@ -255,7 +255,7 @@ const patroni: Site = {
   hasUsers: true,
   before: `kvadm migrate plan ${ROOT} --ignore listen-client-urls 2>&1 | grep 'blocking: .*--plain-http'`,
   plan: `${ROOT} --plain-http`,
-  onKvd: "kvadm doctor --key-file prod/admin.key -E 10.0.0.1 | grep 'without TLS'",
+  onKvd: "kvadm doctor --key-file prod/admin.key -E 10.0.0.1 | grep 'accepts unencrypted connections'",
 };
 
 export const INSTALLED_SITES = { debian, redhat, kubespray, kubeadm, yaml, container, patroni };
