@@ -6,6 +6,9 @@ import { documented } from "../../framework/machines/statements.ts";
 const TUTORIAL = "docs/tutorial.md";
 const INSTALL = "apt install ./kvd_*.deb";
 const PURGE = "KVD_PURGE_DATA=yes apt purge --yes kvd";
+/** Saves CI the minute between two cycles. */
+const QUICKER_BACKUP =
+  "sed -i 's/--every 1m/--every 3s/' /etc/default/kvd-backup; systemctl try-restart kvd-backup";
 const BACKUP_KEYS = "kvadm key ls | grep -c '^kvd-backup-'";
 
 /** A new user's first hour with three stock machines. Rejects at the first deviation. */
@@ -46,6 +49,7 @@ export async function runOneNode(site: Site): Promise<void> {
   for (const block of [readme, readme.replace(`n1# ${INSTALL}\n`, tarball)]) {
     await site.run("n1", `if command -v kvd; then ${PURGE}; rm -r /var/backups/kvd; fi`);
     assert.deepEqual(await typeBlock(site, block), []);
+    await site.run("n1", QUICKER_BACKUP);
     await site.expectSound(["n1"]);
     await site.run("n1", "/usr/lib/kvd/node --version");
   }
