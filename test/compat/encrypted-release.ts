@@ -85,7 +85,8 @@ export function opensWhole(t: Test, release: Release): Promise<void> {
         "the cluster version rises",
         async () => (await client.status(first)).clusterVersion === (release.clusterVersion ?? CLUSTER_FLOOR),
       );
-      t.match(await admin(KVADM, "check"), { status: 0 });
+      const { status, stdout, stderr } = await admin(KVADM, "check");
+      t.equal(status, 0, stdout + stderr);
     });
 
     await t.test("the snapshot and the export", async (t) => {
