@@ -85,7 +85,8 @@ export function opensWhole(t: Test, release: Release): Promise<void> {
         "the cluster version rises",
         async () => (await client.status(first)).clusterVersion === (release.clusterVersion ?? CLUSTER_FLOOR),
       );
-      const { status, stdout, stderr } = await admin(KVADM, "check");
+      // Otherwise a member is skipped if the new cluster is not yet safe to stop after five seconds.
+      const { status, stdout, stderr } = await admin(KVADM, "check --force");
       t.equal(status, 0, stdout + stderr);
     });
 
