@@ -42,13 +42,17 @@ async function sharedIdFaults(clients: readonly Client[]): Promise<readonly stri
 
 const LARGE = { key: `${SHARDED}a/large`, value: randomBytes(VALUE_BYTES_MAX) };
 
-/** What is new in this release must be refused until the upgrade is finished, and must work afterwards. */
+/** An older member would ignore the guard of a range delete, so it must apply only once the upgrade is finished. */
 async function newFormFaults(client: Client, isFinished: boolean): Promise<readonly string[]> {
-  const answer = await client.txn({ if: [{ key: "home/absent", is: "<", value: 5 }] }).then(
+  const prefix = "home/guarded/";
+  const seen = await client.revisions({ prefix });
+  await client.put(`${prefix}new`, "");
+  const answer = await client.deleteRange({ prefix, seen }).then(
     () => "done",
     (error: KvdError) => `${error.failure.code}: ${error.message}`,
   );
-  return answer.startsWith(isFinished ? "done" : "bad_request") ? [] : [`a numeric comparison: ${answer}`];
+  await client.deleteRange({ prefix });
+  return answer.startsWith(isFinished ? "condition_failed" : "done") ? [] : [`a guarded delete: ${answer}`];
 }
 
 /**
