@@ -149,8 +149,8 @@ class Helm {
   }
 
   async refuseToRestore(name: string, reason: RegExp): Promise<void> {
-    const { status, stdout } = await this.#kvd.attempt(`kvcli kube restore --release ${name} --yes`);
-    assert.match(stdout, reason);
+    const { status, stdout, stderr } = await this.#kvd.attempt(`kvcli kube restore --release ${name} --yes`);
+    assert.match(stderr + stdout, reason);
     assert.equal(status, 1);
     this.#site.say(`${name}: the restore is incomplete, and says why`);
   }
