@@ -101,7 +101,7 @@ export async function checkFailedMigrations(site: Site): Promise<void> {
   );
   await n1.etcdctl("put last on-kvd");
   site.say(
-    `an abort after a write: ${refusal(await n1.host.attempt("kvadm migrate abort prod"), 8, /taken a write/)}`,
+    `an abort after a write: ${refusal(await n1.host.attempt("kvadm migrate abort prod"), 8, /accepted a write/)}`,
   );
 }
 

@@ -14,9 +14,10 @@ import {
 import { KubeadmHost, PKI, STOP_ETCD } from "./kubeadm-host.ts";
 import { ETCD_LISTENERS } from "./kvd-cluster.ts";
 import { onAll, type PackagedHost } from "./packaged-host.ts";
-import { ADDRESSES, eventually, type Site } from "./site.ts";
+import { ADDRESSES, eventually, type Line, type Site } from "./site.ts";
 
 const COMMANDS_MAX = 10;
+const MIGRATE = "kvadm migrate run prod --wait 2>&1 | tee migration.log";
 const APART_MS = 2_000;
 const AS_ADMIN = "env KVD_KEY_FILE=prod/admin.key KVD_TIMEOUT=60s";
 
@@ -65,24 +66,34 @@ export async function checkSwappedKubernetes(site: Site): Promise<void> {
 async function migrateToKvd(site: Site, all: readonly [KubeadmHost, ...KubeadmHost[]]): Promise<void> {
   const [first, ...others] = all;
   let commands = 0;
-  const typed = (host: PackagedHost, line: string): Promise<string> => {
+  const typed = (host: PackagedHost, ...line: Line): Promise<string> => {
     commands++;
-    return host.run(line);
+    return host.run(...line);
   };
   console.log(await typed(first.host, "kvadm migrate plan --out prod"));
   for (const { host } of others) await typed(first.host, `cp -a prod ${host.path("home")}`);
   let [signalledMs, stoppedMs] = [0, 0];
-  const [told] = await onAll(all, async (one) => {
-    await sleep(all.indexOf(one) * APART_MS);
-    await typed(one.host, STOP_ETCD);
-    signalledMs = performance.now();
-    const ending = one.endEtcd().then(() => (stoppedMs = performance.now()));
-    return (await Promise.all([typed(one.host, "kvadm migrate run prod --wait"), ending]))[0];
-  });
+  for (const { host } of all) host.write("home/migration.log", "");
+  const stopWhenReady = async (): Promise<void> => {
+    await eventually("every machine is ready", async () =>
+      all.every(({ host }) => host.read("home/migration.log").includes("all machines are ready")),
+    );
+    await onAll(all, async (one) => {
+      await sleep(all.indexOf(one) * APART_MS);
+      await typed(one.host, STOP_ETCD);
+      signalledMs = performance.now();
+      await one.endEtcd();
+      stoppedMs = performance.now();
+    });
+  };
+  await Promise.all([
+    onAll(all, ({ host }) => typed(host, "bash -o pipefail -c", [MIGRATE])),
+    stopWhenReady(),
+  ]);
   const [stopping, migrating] = [stoppedMs - signalledMs, performance.now() - stoppedMs].map((ms) =>
     (ms / 1000).toFixed(1),
   );
-  console.log(told);
+  console.log(first.host.read("home/migration.log"));
   commands++;
   await untilAlike(first.host);
   assert.ok(commands <= COMMANDS_MAX);
