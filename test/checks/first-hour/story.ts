@@ -7,8 +7,7 @@ const TUTORIAL = "docs/tutorial.md";
 const INSTALL = "apt install ./kvd_*.deb";
 const PURGE = "KVD_PURGE_DATA=yes apt purge --yes kvd";
 /** Saves CI the minute between two cycles. */
-const QUICKER_BACKUP =
-  "echo BACKUP_OPTIONS=--follow --every 3s >> /etc/default/kvd-backup; systemctl try-restart kvd-backup";
+const QUICKER_BACKUP = `echo 'BACKUP_OPTIONS="--follow --every 3s"' >> /etc/default/kvd-backup; systemctl try-restart kvd-backup`;
 const BACKUP_KEYS = "kvadm key ls | grep -c '^kvd-backup-'";
 
 /** A new user's first hour with three stock machines. Rejects at the first deviation. */
