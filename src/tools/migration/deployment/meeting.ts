@@ -1,9 +1,8 @@
 import { once } from "node:events";
-import { createReadStream } from "node:fs";
+import { type FileHandle, open } from "node:fs/promises";
 import type { IncomingMessage, RequestListener } from "node:http";
 import { createServer, request, type Server } from "node:https";
 import { isIP } from "node:net";
-import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { z } from "zod";
 import type { Job } from "../../../core/base/job.ts";
@@ -39,10 +38,10 @@ const NOTE = z.object({
 });
 type Note = z.infer<typeof NOTE>;
 
-/** Data served to other machines: a file, given by path, and the tail of etcd's log. */
+/** Data served to other machines: a file, and the tail of etcd's log. */
 interface Served {
-  readonly file?: string;
-  readonly log?: Buffer;
+  readonly file?: FileHandle;
+  readonly log?: Buffer | undefined;
 }
 
 interface MeetingOptions {
@@ -76,6 +75,7 @@ export function meetingOf(
 const TLS = { ciphers: "ECDHE-PSK-CHACHA20-POLY1305", maxVersion: "TLSv1.2" } as const;
 const ASK_EVERY_MS = 100;
 const ANSWER_MS = 5_000;
+const PIECE_BYTES = 256 * 1024;
 const NOTE_BYTES_MAX = 64 * 1024;
 
 /** The local side of the coordination protocol. Methods reject with a ProgramError. */
@@ -95,7 +95,7 @@ export class Meeting {
       const { file, log } = this.#served;
       const answering =
         asked.method === "GET" && file !== undefined
-          ? pipeline(asked.url === "/log" ? Readable.from([log ?? ""]) : createReadStream(file), response)
+          ? pipeline(asked.url === "/log" ? [log ?? ""] : piecesOf(file), response)
           : this.#hear(asked).then(() => response.end(JSON.stringify(this.#own)));
       answering.catch(() => response.destroy());
     };
@@ -127,13 +127,18 @@ export class Meeting {
       await Promise.all(meeting.#others().map((name) => meeting.#exchange(name)));
       meeting.#server.close();
       meeting.#server.closeAllConnections();
+      await meeting.#served.file?.close();
     }
   }
 
   /** Adds to this machine's note. */
-  tell(news: Partial<Note>, served = this.#served): void {
+  tell(news: Partial<Note>): void {
     this.#own = { ...this.#own, ...news };
-    this.#served = served;
+  }
+
+  /** The file is opened now, because a request may arrive while root acts as a user who cannot open it. */
+  async serve(path: string, log?: Buffer): Promise<void> {
+    this.#served = { file: await open(path), log };
   }
 
   /** Waits until `pick` returns a value for each machine in `names`, and returns the values in order. */
@@ -258,5 +263,15 @@ export class Meeting {
       .map(([name, address]) => `${name} at ${formatEndpoint(address)} (${this.#silences.get(name)})`);
     const message = `no response from ${told.join(", ")} within ${showDuration(waitMsMax)}: run the command on all machines concurrently`;
     return new ProgramError(message, { reason: "notApplied", code: "unreached" });
+  }
+}
+
+/** Unlike a stream, this leaves the file open for the next reader. */
+async function* piecesOf(file: FileHandle): AsyncGenerator<Uint8Array> {
+  for (let position = 0; ;) {
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(PIECE_BYTES), { position });
+    if (bytesRead === 0) return;
+    position += bytesRead;
+    yield buffer.subarray(0, bytesRead);
   }
 }

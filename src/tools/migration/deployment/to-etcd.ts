@@ -119,7 +119,8 @@ async function rollBack(migration: Migration, { tool, isDryRun, force }: BackOpt
         });
         await machine.record({ ...journal, stage: "returned", revision });
       }
-      meeting.tell({ isReady: true, isClosed: true, isDone: true, fileRevision: revision }, { file: path });
+      await meeting.serve(path);
+      meeting.tell({ isReady: true, isClosed: true, isDone: true, fileRevision: revision });
       const kept = await machine.retire(journal);
       const silent = await awaitOthers(meeting, members, hasReturned);
       if (silent.length === 0) await rm(path);

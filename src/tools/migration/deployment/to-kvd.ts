@@ -181,10 +181,8 @@ async function meet(migration: Migration, next: Prepared | Started, unlock: () =
           "old_file",
           "etcd has run on this machine since its node was created, so the node's data is outdated",
         );
-      meeting.tell(
-        { offer, ...("stage" in next && { restored: next.origin.hash }) },
-        { file: databasePath(member), log },
-      );
+      await meeting.serve(databasePath(member), log);
+      meeting.tell({ offer, ...("stage" in next && { restored: next.origin.hash }) });
       return finish(
         migration,
         "stage" in next ? next : await restoreTogether(migration, meeting, next, { offer, log }),
