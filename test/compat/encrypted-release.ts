@@ -85,9 +85,8 @@ export function opensWhole(t: Test, release: Release): Promise<void> {
         "the cluster version rises",
         async () => (await client.status(first)).clusterVersion === (release.clusterVersion ?? CLUSTER_FLOOR),
       );
-      // Otherwise a member is skipped if the new cluster is not yet safe to stop after five seconds.
-      const { status, stdout, stderr } = await admin(KVADM, "check --force");
-      t.equal(status, 0, stdout + stderr);
+      // A member is verified only once the new cluster is safe to stop.
+      await until("every member is verified", async () => (await admin(KVADM, "check")).status === 0);
     });
 
     await t.test("the snapshot and the export", async (t) => {
