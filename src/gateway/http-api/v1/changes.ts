@@ -1,7 +1,7 @@
 import type { KeyChange, WatchEvent } from "../../../client/replies.ts";
 import { jsonBytes } from "../../../system/text/key-text.ts";
 import { headOf, previousItem } from "../http/keys.ts";
-import { COUNT, ITEM, object, octets, orNull, TEXT } from "../http/schemas.ts";
+import { COUNT, FLAG, ITEM, object, octets, orNull, TEXT } from "../http/schemas.ts";
 
 /** When a change was made, and by whom. */
 export const STAMP = {
@@ -9,8 +9,7 @@ export const STAMP = {
   author: orNull(object({ kind: { enum: ["principal", "anonymous", "expiry", "lease"] }, "id?": TEXT })),
 };
 
-/** A key change in history and watch responses. */
-export const CHANGE = object({
+const CHANGE_FIELDS = {
   kind: { enum: ["put", "delete"] },
   ...octets("key"),
   ...octets("value"),
@@ -24,7 +23,11 @@ export const CHANGE = object({
   "lease?": orNull(COUNT),
   "etcd_lease?": TEXT,
   "previous?": orNull(ITEM),
-});
+};
+
+/** A key change in a history. */
+export const CHANGE = object(CHANGE_FIELDS);
+export const WATCHED_CHANGE = object({ ...CHANGE_FIELDS, ends_revision: FLAG });
 
 export type ChangeEvent = Exclude<WatchEvent, { readonly kind: "progress" }>;
 
@@ -49,8 +52,8 @@ export function stampFields({
   return { time: time?.toISOString() ?? null, author: author ?? null };
 }
 
-/** Adds the previous record, if requested. */
+/** Adds whether the change is the last of its revision, and the previous record if requested. */
 export function watchedFields(change: ChangeEvent, withPrevious: boolean): Readonly<Record<string, unknown>> {
-  if (!withPrevious) return changeFields(change);
-  return { ...changeFields(change), previous: previousItem(change.key, change.previous) };
+  const fields = { ...changeFields(change), ends_revision: change.endsRevision };
+  return withPrevious ? { ...fields, previous: previousItem(change.key, change.previous) } : fields;
 }

@@ -15,7 +15,7 @@ import { LINES_TYPE, lineStream, linesSchema } from "../http/line-stream.ts";
 import { mapped } from "../http/pulled.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import { COUNT, jsonContent, list, object, TEXT } from "../http/schemas.ts";
-import { CHANGE, type ChangeEvent, watchedFields } from "./changes.ts";
+import { type ChangeEvent, WATCHED_CHANGE, watchedFields } from "./changes.ts";
 
 const WAIT_MS = 30_000;
 const WAIT_MS_MAX = 60_000;
@@ -70,9 +70,9 @@ export const WATCH_ROUTE: Route = {
         describe:
           "the changes; the next poll begins at cursor, or at the revision next, which is absent for a sharded prefix and within a revision too large for one response",
         content: {
-          "application/json": object({ events: list(CHANGE), "next?": COUNT, cursor: TEXT }),
+          "application/json": object({ events: list(WATCHED_CHANGE), "next?": COUNT, cursor: TEXT }),
           [LINES_TYPE]: linesSchema(
-            CHANGE,
+            WATCHED_CHANGE,
             object({ kind: { const: "progress" }, revision: COUNT, cursor: TEXT }),
           ),
           [EVENTS_TYPE]: TEXT,

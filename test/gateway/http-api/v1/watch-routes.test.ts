@@ -46,6 +46,18 @@ async function streamed(
   return payload;
 }
 
+t.test("a poll and a stream mark the last change of each revision", async (t) => {
+  for (const headers of [undefined, SSE]) {
+    const simulated = simulatedGateway(t);
+    await filled(simulated.ask);
+    const url = "/v1/watch?prefix=&from=1";
+    const body = headers
+      ? await streamed(simulated, url, headers)
+      : JSON.stringify((await simulated.ask(`GET ${url}`)).json);
+    t.equal(body.match(/(?<="ends_revision":)\w+/g)?.join(), "true,false,false,true,true");
+  }
+});
+
 t.test("a poll returns the available events and the next revision", async (t) => {
   const { ask } = simulatedGateway(t);
   t.equal(WATCH_ROUTE.path, "/v1/watch");
