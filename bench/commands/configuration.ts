@@ -1,8 +1,12 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
 import { withDirectory } from "../../test/framework/clusters/with-cluster.ts";
 import { runProgram } from "../../test/framework/processes/programs.ts";
+import { REPOSITORY } from "../../test/framework/repository.ts";
 import { commandLine, runCommand } from "../command-line.ts";
 import { Report } from "../report/report.ts";
 import { type Kvd, startKvd } from "../systems/kvd.ts";
@@ -14,7 +18,7 @@ const VALUE = "v".repeat(100);
 await runCommand(async () => {
   const options = commandLine(
     "configuration",
-    "kvcli apply and client.live with 100, 1,000 and 10,000 keys.",
+    "kvcli apply, client.live and kvcli run with 100, 1,000 and 10,000 keys.",
   ).parseSync();
   const report = new Report("kvd: applying and following a configuration", options);
   const cluster = await startKvd({ name: "kvd", isEncrypted: true });
@@ -26,7 +30,7 @@ await runCommand(async () => {
   report.add({
     title: "Milliseconds",
     notes: [
-      "The source is a YAML file. Each apply includes the start of kvcli. A change is timed from its put until the live value has it.",
+      "The source is a YAML file. Each apply includes the start of kvcli. A change is timed from its put until the live value, or the restarted command, has it.",
     ],
     columns: {
       keys: "keys",
@@ -35,6 +39,8 @@ await runCommand(async () => {
       equalMs: "apply none",
       startMs: "live: start",
       updateMs: "live: one change",
+      runMs: "run: start",
+      restartMs: "run: one change",
     },
     rows,
   });
@@ -79,10 +85,35 @@ async function measure({ addresses, keyFile }: Kvd, directory: string, prefix: s
       });
       times.push(ms);
     }
-    return { keys, ...applied, startMs, updateMs: times.sort((left, right) => left - right)[CHANGES >> 1] };
+    live.close();
+    const ran = await measureRun(client, prefix, ["-E", endpoints, `--key-file=${keyFile}`]);
+    return { keys, ...applied, startMs, updateMs: median(times), ...ran };
   } finally {
     client.close();
   }
+}
+
+async function measureRun(client: Client, prefix: string, connection: readonly string[]) {
+  const words = ["run", "--prefix", prefix, ...connection, "--", "sh", "-c", "echo; exec sleep 600"];
+  const child = spawn(process.execPath, [join(REPOSITORY, "bin", "kvcli"), ...words], {
+    stdio: ["ignore", "pipe", "ignore"],
+  });
+  const started = () => once(child.stdout, "data", { signal: AbortSignal.timeout(60_000) });
+  try {
+    const [runMs] = await timed(started);
+    const times: number[] = [];
+    for (let change = 0; change < CHANGES; change++) {
+      const [ms] = await timed(() => Promise.all([started(), client.put(`${prefix}first`, `run ${change}`)]));
+      times.push(ms);
+    }
+    return { runMs, restartMs: median(times) };
+  } finally {
+    child.kill();
+  }
+}
+
+function median(times: readonly number[]): number | undefined {
+  return times.toSorted((left, right) => left - right)[times.length >> 1];
 }
 
 async function timed<T>(work: () => Promise<T>): Promise<readonly [ms: number, result: T]> {

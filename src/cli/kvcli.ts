@@ -17,6 +17,7 @@ import { pingCommand } from "./kvcli/commands/ping.ts";
 import { mputCommand, putCommand } from "./kvcli/commands/put.ts";
 import { countCommand, rangeCommand } from "./kvcli/commands/range.ts";
 import { restoreCommand } from "./kvcli/commands/restore.ts";
+import { runCommand } from "./kvcli/commands/run.ts";
 import { runShell, SHELL_OPTIONS } from "./kvcli/commands/shell.ts";
 import { touchCommand, ttlCommand } from "./kvcli/commands/ttl.ts";
 import { txnCommand } from "./kvcli/commands/txn.ts";
@@ -34,7 +35,8 @@ const TASKS = {
   "Test keys in scripts": [waitCommand, assertCommand],
   "Expire keys": [ttlCommand, touchCommand, leaseCommand],
   "Coordinate programs": [lockCommand, electCommand],
-  "Copy data": [applyCommand, exportCommand, importCommand],
+  "Configure services": [applyCommand, runCommand],
+  "Copy data": [exportCommand, importCommand],
   "Test the connection": [pingCommand, latencyCommand],
 };
 

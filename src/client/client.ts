@@ -38,7 +38,7 @@ import { Dispatcher } from "./calls/dispatcher.ts";
 import { firstResult } from "./calls/first-result.ts";
 import type { ClientSystem } from "./calls/links.ts";
 import { atKey, nodeAt, REPLICA } from "./calls/target.ts";
-import { Live, type LiveOptions } from "./live/live.ts";
+import { type FollowOptions, Live, type LiveOptions, type StateReader } from "./live/live.ts";
 import type { HeldLease } from "./locks/held-lease.ts";
 import { Leadership } from "./locks/leadership.ts";
 import { Leases } from "./locks/leases.ts";
@@ -535,8 +535,16 @@ export class Client {
    * change leaves the last good value in place. Rejects with `bad_value` if the first value is invalid.
    */
   live<Value>(options: LiveOptions<Value>): Promise<Live<Value>> {
-    const { clock, timers, warn } = this.#system;
-    return Live.open({ watches: this.#watches, clock, timers, warn }, options);
+    return Live.open({ ...this.#system, watches: this.#watches }, options);
+  }
+
+  /** Internal: `live`, for a reader that needs the keys themselves. */
+  static liveStates<Value>(
+    client: Client,
+    options: FollowOptions,
+    read: StateReader<Value>,
+  ): Promise<Live<Value>> {
+    return Live.ofStates({ ...client.#system, watches: client.#watches }, options, read);
   }
 
   /**

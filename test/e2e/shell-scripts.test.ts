@@ -45,9 +45,10 @@ const [pipeline, configuration, worker, register, discover, cron, unitTest] = [
 script(
   "guide: a pipeline applies what was reviewed, and the service reloads each configuration",
   `program reload 'jq -j .mode app.json >>seen'
-  deploy() { echo "mode: $1" >config.yaml; { ${pipeline}; } >log 2>&1; }
+  echo "mode: none" >base.yaml
+  deploy() { echo "mode: $1" >prod.yaml; { ${pipeline}; } >log 2>&1; }
   deploy one
-  ${configuration} &
+  ${configuration?.split("\n")[0]} &
   await one seen; deploy two; await two seen; cat seen`,
   "onetwo",
 );

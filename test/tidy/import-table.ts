@@ -266,7 +266,15 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   import: {
     parts: ["base", "kv", "client", "text", "files"],
-    outside: ["dotenv", "papaparse", "properties-file/parser", "yaml", "zod", "node:crypto"],
+    outside: [
+      "dotenv",
+      "papaparse",
+      "properties-file/parser",
+      "strip-json-comments",
+      "yaml",
+      "zod",
+      "node:crypto",
+    ],
   },
   apply: { parts: ["base", "kv", "wire", "client", "text"], outside: ["node:*"] },
   processes: { parts: ["base", "io"], outside: ["node:*"] },

@@ -82,11 +82,12 @@ cli/kvcli/commands/bench.ts:
   failed, the first with: errors are part of the measurement
   were never sent: errors are part of the measurement
 cli/kvcli/commands/hold-during.ts:
-  guard process was killed: it is replaced, and the lock was held throughout
   which the command had left running: ending them keeps the lock exclusive
   will be released when its lease expires: the command has run, and the lock frees itself
 cli/kvcli/commands/import.ts:
   message: it prints the warnings of tools/import/importer.ts
+cli/kvcli/commands/job-environment.ts:
+  guard process was killed: it is replaced, and the command kept running
 cli/kvcli/commands/latency.ts:
   was not deleted: the key expires
 cli/kvcli/commands/ls.ts:
@@ -94,6 +95,10 @@ cli/kvcli/commands/ls.ts:
 cli/kvcli/commands/watch.ts:
   changes are delayed: no change is lost
   waiting for revision: the watch begins at the revision that was asked for
+cli/kvcli/config/follower.ts:
+  a change is ignored: the service keeps the last valid state, and gets the next one
+  still trying: nothing is delivered until there is a valid state
+  trying again in: the job is repeated until it succeeds
 cli/kvcli/data/import-source.ts:
   further warnings are not shown: it prints the warnings of tools/import
 cli/kvcli/kube/restore.ts:
@@ -156,6 +161,8 @@ tools/import/csv-entries.ts:
   is skipped as a title: a row of one cell above the header has no value
   of only spaces: the header is padded with spaces too
   is not imported: the header says which columns are the key and the value
+tools/import/document-entries.ts:
+  is null, so it gets no key: a null is no value
 tools/import/entries.ts:
   is duplicated: a shell, dotenv and Java use the last value too
 tools/import/importer.ts:

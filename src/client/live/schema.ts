@@ -19,24 +19,52 @@ export interface SchemaIssue {
 /** A Standard Schema, or a function that returns the value to use, and throws if its input is invalid. */
 export type Schema<Value> = StandardSchema<Value> | ((input: unknown) => Value | Promise<Value>);
 
-const ISSUES_MAX = 5;
+interface ZodSchema<Value> {
+  safeParseAsync(input: unknown): Promise<{ readonly data: Value; readonly error?: Validation<Value> }>;
+}
 
-/** The function that applies a schema. Throws `bad_request` if the argument is no schema. */
-export function parserOf<Value>(schema: Schema<Value>): (input: unknown) => Value | Promise<Value> {
-  // An ArkType schema is also a function, but one that returns its errors.
-  const standard = (schema as Partial<StandardSchema<Value>> | undefined)?.["~standard"];
-  if (standard === undefined) {
-    if (typeof schema === "function") return schema;
-    throw misuse(`schema is ${shown(schema)}; expected a Standard Schema, such as one of zod, or a function`);
-  }
+const ISSUES_MAX = 5;
+const HIDDEN = "the reason may quote a value, so it needs showValues: true";
+
+/**
+ * The function that applies a schema. Unless `showsValues`, its errors have nothing that the schema wrote, because validators
+ * quote their input. Throws `bad_request` if the argument is no schema.
+ */
+export function parserOf<Value>(
+  schema: Schema<Value>,
+  showsValues: boolean,
+): (input: unknown) => Promise<Value> {
+  const validate = validatorOf(schema);
   return async (input) => {
-    const result = await standard.validate(input);
+    const result = await Promise.try(validate, input).catch((error: unknown) => {
+      throw showsValues ? error : new Error(`the schema threw an error; ${HIDDEN}`);
+    });
     if (result.issues === undefined) return result.value;
-    throw new Error(result.issues.slice(0, ISSUES_MAX).map(issueText).join("; "), { cause: result.issues });
+    const issues = result.issues.slice(0, ISSUES_MAX);
+    if (!showsValues)
+      throw new Error(
+        `the schema rejects ${issues.map((issue) => nameIn(issue) || "it").join(", ")}; ${HIDDEN}`,
+      );
+    const texts = issues.map((issue) => [nameIn(issue), issue.message].filter(Boolean).join(": "));
+    throw new Error(texts.join("; "), { cause: result.issues });
   };
 }
 
-function issueText({ message, path = [] }: SchemaIssue): string {
-  const names = Array.from(path, (part) => String(typeof part === "object" ? part.key : part));
-  return names.length === 0 ? message : `${names.join("/")}: ${message}`;
+function validatorOf<Value>(schema: Schema<Value>): StandardSchema<Value>["~standard"]["validate"] {
+  // An ArkType schema is also a function, but one that returns its errors.
+  const standard = (schema as Partial<StandardSchema<Value>> | undefined)?.["~standard"];
+  if (standard === undefined) {
+    if (typeof schema === "function") return async (input) => ({ value: await schema(input) });
+    throw misuse(`schema is ${shown(schema)}; expected a Standard Schema, such as one of zod, or a function`);
+  }
+  if (!("safeParseAsync" in schema)) return (input) => standard.validate(input);
+  // The `validate` of zod 4.0 to 4.6 abandons the promise of an async check, whose rejection then ends the process.
+  return async (input) => {
+    const { data, error } = await (schema as ZodSchema<Value>).safeParseAsync(input);
+    return error ?? { value: data };
+  };
+}
+
+function nameIn({ path = [] }: SchemaIssue): string {
+  return Array.from(path, (part) => String(typeof part === "object" ? part.key : part)).join("/");
 }

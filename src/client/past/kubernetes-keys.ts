@@ -27,6 +27,10 @@ const COMMON_KINDS = [
 /** The directory of a common or a custom kind. Other applications may use `/registry/` too. */
 const KIND = new RegExp(`^/registry/(?:${COMMON_KINDS.join("|")}|[^/]+\\.[^/]+/[^/]+)s/`);
 
+export function belongsToKubernetes(key: Uint8Array): boolean {
+  return [VOLUME, KIND].some((pattern) => pattern.test(keyText(key)));
+}
+
 /**
  * Throws `bad_request` for a step that Kubernetes may answer by erasing a volume or deleting other objects. It is safe to
  * write back the objects of one kind, and to undo that.

@@ -18,9 +18,9 @@ export async function changesPage(caller: Caller, options: ChangesOptions): Prom
   const interval = watchedInterval(options);
   const waitMs = Math.min(Math.ceil(options.waitMs ?? 0), WATCH_WAIT_MS_MAX);
   const { previous = false, timeoutMs = caller.timeoutMs } = options;
-  const plan = { ...atOf(options, "from"), previous, timeoutMs, consistency: LINEARIZABLE };
+  const plan = { ...atOf(options, "from"), previous, consistency: LINEARIZABLE };
   const from = options.from === undefined ? 0 : positiveRevision(options.from);
-  const poll = { ...interval, from, skip: wholeNumber(options.skip ?? 0, "skip"), waitMs };
+  const poll = { ...interval, from, skip: wholeNumber(options.skip ?? 0, "skip"), waitMs, timeoutMs };
   const { events, next, skip } = await pollPage(caller, plan, poll, options).catch((error: unknown) => {
     throw hasCode(error, "moved") ? new KvdError(failure("cross_shard", "not_applied", SHARDED)) : error;
   });

@@ -70,6 +70,11 @@ export class CurrentWatch implements AsyncIterable<WatchEvent> {
     return this.#cursor && formatCursor(this.#cursor);
   }
 
+  /** Internal: see `Watch.awaitsGroup`. */
+  static awaitsGroup(watch: CurrentWatch): boolean {
+    return Watch.awaitsGroup(watch.#watch);
+  }
+
   /** Ends the iteration. Idempotent. */
   close(): void {
     this.#stop.abort();

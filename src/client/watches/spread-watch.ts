@@ -11,7 +11,7 @@ import type { Scope } from "../../core/kv/shards/shard.ts";
 import type { EventItem } from "../../core/wire/reply-messages.ts";
 import { MOVED_RETRY_MS } from "../calls/sections.ts";
 import type { WatchEvent } from "../replies.ts";
-import type { WatchPage, WatchPlan, WatchSource } from "./watch-poll.ts";
+import type { PollTimes, WatchPage, WatchPlan, WatchSource } from "./watch-poll.ts";
 import { eventsOf, markMidDelete, pollPage } from "./watch-poll.ts";
 import type { Cursor, Lane, Unfinished, WatchPosition } from "./watch-position.ts";
 import {
@@ -63,6 +63,8 @@ export class SpreadWatch {
   #spansTags: boolean;
   /** By `placeOf`, because the pages of other lanes say nothing about a refused one. */
   readonly #movedInARow = new Map<string, number>();
+  /** The groups whose last poll has failed. */
+  readonly #failed = new Set<Lane["group"]>();
   #onOutcome: (() => void) | undefined;
 
   constructor(plan: WatchPlan, source: WatchSource, signal: AbortSignal) {
@@ -96,6 +98,10 @@ export class SpreadWatch {
     return this.#polls.values().some(({ waitMs }) => waitMs === 0);
   }
 
+  get awaitsGroup(): boolean {
+    return this.#failed.size > 0 && this.marks.some(({ group }) => this.#failed.has(group));
+  }
+
   /** Returns the first unreported revision for a key. */
   nextRevisionOf(key: Uint8Array): number {
     return nextRevisionOf(this.#position, key);
@@ -109,7 +115,7 @@ export class SpreadWatch {
     });
     try {
       for (;;) {
-        const events = await this.#page(0);
+        const events = await this.#page({ waitMs: 0, timeoutMs: this.#plan.timeoutMs });
         if (events !== undefined && this.#position.every(({ from }) => from > 0)) return events;
         if (isLate || this.#signal.aborted)
           throw new KvdError(
@@ -122,8 +128,8 @@ export class SpreadWatch {
   }
 
   /** The next events of any one group; empty after a wait for a move. Call `pass` for each of them. */
-  async next(waitMs = this.#plan.waitMs): Promise<readonly WatchEvent[]> {
-    return (await this.#page(waitMs)) ?? [];
+  async next(times: PollTimes = this.#plan): Promise<readonly WatchEvent[]> {
+    return (await this.#page(times)) ?? [];
   }
 
   /** Call before delivering an event. */
@@ -137,17 +143,18 @@ export class SpreadWatch {
     this.#unfinished = endsRevision ? undefined : { ...lane, from, skip };
   }
 
-  async #page(waitMs: number): Promise<readonly WatchEvent[] | undefined> {
+  async #page(times: PollTimes): Promise<readonly WatchEvent[] | undefined> {
     this.#endPage();
     const rest = this.#rest;
     const lanes = rest === undefined ? this.#lanes() : new Map([["rest", this.#laneOf(rest)]]);
     // The other polls outlast an unfinished revision. An idle lane whose poll is always canceled would fall out of the history.
     if (rest === undefined) this.#keepOnly(lanes);
     for (const [name, lane] of lanes)
-      if (!this.#polls.has(name) && !this.#signal.aborted) this.#polls.set(name, this.#poll(lane, waitMs));
+      if (!this.#polls.has(name) && !this.#signal.aborted) this.#polls.set(name, this.#poll(lane, times));
     const { lane, outcome } = (await this.#answered(lanes)) ?? {};
     if (lane === undefined || outcome === undefined) return undefined;
     if ("error" in outcome) return this.#onError(lane, outcome.error);
+    this.#failed.delete(lane.group);
     const { events: items, next, skip } = outcome.page;
     const unreported = numbered(items, lane.from, rest?.skip ?? 0).filter(
       ({ item }) => item.revision >= this.nextRevisionOf(item.key),
@@ -221,11 +228,11 @@ export class SpreadWatch {
     this.#onOutcome?.();
   }
 
-  #poll(lane: Lane, waitMs: number): LanePoll {
+  #poll(lane: Lane, { waitMs, timeoutMs }: PollTimes): LanePoll {
     const poll: LanePoll = { lane, waitMs, stop: new AbortController() };
     const { signal } = poll.stop;
     const skip = this.#rest?.skip ?? 0;
-    void pollPage(this.#source, this.#plan, { ...lane, skip, waitMs }, { signal })
+    void pollPage(this.#source, this.#plan, { ...lane, skip, waitMs, timeoutMs }, { signal })
       .then(
         (page) => {
           poll.outcome = { page };
@@ -253,7 +260,10 @@ export class SpreadWatch {
   }
 
   #onError(lane: Lane, error: unknown): undefined {
-    if (!(error instanceof KvdError && hasCode(error, "moved"))) throw error;
+    if (!(error instanceof KvdError && hasCode(error, "moved"))) {
+      this.#failed.add(lane.group);
+      throw error;
+    }
     const map = this.#source.map;
     const { oldest = 0 } = error.failure;
     const lost = this.marks.find(

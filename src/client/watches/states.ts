@@ -1,8 +1,8 @@
 import { copyBytes, equalBytes } from "../../core/base/bytes.ts";
 import { keyText } from "../../core/kv/key-text.ts";
 import { lockOf } from "../../core/kv/lock-key.ts";
+import type { KeyChange } from "../replies.ts";
 import type { CurrentWatch } from "./current-watch.ts";
-import type { Watch } from "./watch.ts";
 import { offsetOf } from "./watch-cursor.ts";
 
 export interface Item {
@@ -16,30 +16,47 @@ export interface State {
   readonly items: ReadonlyMap<string, Item>;
   /** A revision at which the state can be read. Undefined if the keys span groups, which have their own revisions. */
   readonly revision: number | undefined;
+  /** The last change that led to it, if the watch has reported one. */
+  readonly change: KeyChange | undefined;
   /** False if the watch has only confirmed the previous state. */
   readonly isNew: boolean;
 }
 
-/** Turns a watch with `now` and `progress` into whole states, without the keys of locks. The first is yielded even if there are no keys. */
-export async function* statesOf(watch: Watch | CurrentWatch): AsyncGenerator<State, void, undefined> {
-  const items = new Map<string, Item>();
-  let isNew = true;
-  for await (const event of watch) {
-    if (event.kind !== "progress") {
-      const name = keyText(event.key);
-      const value = event.kind === "put" && !lockOf(event.key, event.record) ? event.record.value : undefined;
-      const known = items.get(name)?.value;
-      if (value === undefined) isNew = items.delete(name) || isNew;
-      else if (known === undefined || !equalBytes(known, value)) {
-        // A view would keep its whole page in memory.
-        items.set(name, { key: copyBytes(event.key), value: copyBytes(value) });
-        isNew = true;
+/** A copy of watched keys, without those of locks. It outlives a watch, so that the next one reports only what is new. */
+export class States {
+  readonly #items = new Map<string, Item>();
+  #isNew = true;
+
+  /** Takes a watch with `progress`. The first state is yielded even if there are no keys. */
+  async *of(watch: CurrentWatch): AsyncGenerator<State, void, undefined> {
+    const unlisted = new Set(this.#items.keys());
+    let change: KeyChange | undefined;
+    for await (const event of watch) {
+      if (event.kind !== "progress") {
+        const name = keyText(event.key);
+        unlisted.delete(name);
+        const value =
+          event.kind === "put" && !lockOf(event.key, event.record) ? event.record.value : undefined;
+        this.#set(name, value && { key: event.key, value });
+        change = event;
+        // The first listing is followed by a progress event, which would pass for a confirmation of it.
+        if (event.initial || !event.endsRevision) continue;
       }
+      for (const name of unlisted) this.#set(name, undefined);
+      unlisted.clear();
+      const next = offsetOf(watch.cursor ?? "")?.from;
+      const state = { items: this.#items, revision: next && next - 1, change, isNew: this.#isNew };
+      [this.#isNew, change] = [false, undefined];
+      yield state;
     }
-    // The first listing is followed by a progress event, which would pass for a confirmation of it.
-    if (event.kind !== "progress" && (event.initial || !event.endsRevision)) continue;
-    const next = offsetOf(watch.cursor ?? "")?.from;
-    yield { items, revision: next && next - 1, isNew };
-    isNew = false;
+  }
+
+  #set(name: string, item: Item | undefined): void {
+    const known = this.#items.get(name);
+    if (item && known ? equalBytes(item.value, known.value) : item === known) return;
+    this.#isNew = true;
+    if (item === undefined) this.#items.delete(name);
+    // A view would keep its whole page in memory.
+    else this.#items.set(name, { key: copyBytes(item.key), value: copyBytes(item.value) });
   }
 }

@@ -36,28 +36,32 @@ export interface WatchPlan extends KeyInterval {
   readonly wasRestored?: () => boolean;
 }
 
+/** A node may hold a poll for `waitMs`, and take `timeoutMs` more to answer. */
+export type PollTimes = Pick<WatchPlan, "waitMs" | "timeoutMs">;
+
 /** One long poll of a watch. It may narrow the plan's interval. */
-type Poll = Pick<WatchRequest, "start" | "end" | "from" | "skip" | "waitMs"> &
+type Poll = Pick<WatchRequest, "start" | "end" | "from" | "skip"> &
+  PollTimes &
   Pick<Target, "group" | "scope">;
 
-/** Fetches one page from any available node. The node may take `waitMs` longer than the plan's timeout. */
+/** Fetches one page from any available node. */
 export async function pollPage(
   source: WatchSource,
-  plan: Pick<WatchPlan, "previous" | "consistency" | "atMs" | "timeoutMs" | "isResumed" | "wasRestored">,
-  { start, end, from, skip, waitMs, ...routing }: Poll,
+  plan: Pick<WatchPlan, "previous" | "consistency" | "atMs" | "isResumed" | "wasRestored">,
+  { start, end, from, skip, waitMs, timeoutMs, ...routing }: Poll,
   options: RequestOptions,
 ): Promise<WatchPage> {
   const { previous, consistency, atMs } = plan;
   const page = { previous, limit: EVENTS_PAGE_MAX, bytesMax: EVENTS_PAGE_BYTES_MAX };
   const at = from === 0 && atMs !== undefined && { atMs };
   const question = { kind: "watch", start, end, from, skip, waitMs, ...page, ...at, consistency } as const;
-  const how = { ...options, waitMs, timeoutMs: waitMs + plan.timeoutMs };
+  const how = { ...options, waitMs, timeoutMs: waitMs + timeoutMs };
   const reply = await source.ask({ ...REPLICA, ...routing }, question, how);
   // A restored cluster refuses the position itself, unless its snapshot gave no hint of how high the revisions had become.
   if (plan.wasRestored?.() && from > 0) throw foreignPosition(from, reply.revision + 1);
   if (plan.isResumed && reply.revision + 1 < from) {
     // Either this node lags, or the cluster was replaced.
-    const latest = { start, end, from: 0, skip: 0, waitMs: 0, ...routing };
+    const latest = { start, end, from: 0, skip: 0, waitMs: 0, timeoutMs, ...routing };
     const { next } = await pollPage(source, { ...plan, consistency: LINEARIZABLE }, latest, options);
     if (next < from) throw foreignPosition(from, next);
   }

@@ -6,12 +6,14 @@ import type { WatchEvent } from "../replies.ts";
 import { type Listing, listLanes } from "./listing.ts";
 import { SpreadWatch } from "./spread-watch.ts";
 import { formatCursor } from "./watch-cursor.ts";
-import type { WatchPlan, WatchSource } from "./watch-poll.ts";
+import type { PollTimes, WatchPlan, WatchSource } from "./watch-poll.ts";
 import { eventsOf, markMidDelete, pollPage } from "./watch-poll.ts";
 import { type Cursor, cursorAt, hasOneRevision, type Offset } from "./watch-position.ts";
 
 /** A reader learns of an outage's end from the next event. A poll without any wait would be answered even without a leader. */
 const OUTAGE_WAIT_MS = 1_000;
+/** A poll that is this late counts as an outage. Its retries get the whole timeout, which a slow link may need. */
+const LATE_MS = 5_000;
 
 /** Undefined once the watch has ended. */
 type Page = readonly WatchEvent[] | undefined;
@@ -54,7 +56,9 @@ export class Watch implements AsyncIterable<WatchEvent> {
     const from = marks.reduce((lowest, mark) => Math.min(lowest, mark.from), Number.POSITIVE_INFINITY);
     this.#fetched = { from, skip: unfinished?.skip ?? 0 };
     this.#reported = this.#fetched;
-    this.#first = hasOneRevision(plan.cursor) ? this.#ask(0) : this.#beginSpread(plan.cursor);
+    this.#first = hasOneRevision(plan.cursor)
+      ? this.#ask({ waitMs: 0, timeoutMs: plan.timeoutMs })
+      : this.#beginSpread(plan.cursor);
     // A watch that starts now begins with a progress event.
     this.started = this.#first.then(([event]) => from || (event?.revision ?? 0) + 1);
     // The iteration reports the same error.
@@ -91,6 +95,11 @@ export class Watch implements AsyncIterable<WatchEvent> {
   /** Internal: whether a group has yet to answer the first request of a sharded watch. */
   static awaitsFirstPages(watch: Watch): boolean {
     return watch.#spread?.awaitsFirstPages ?? false;
+  }
+
+  /** Internal: whether a group has not answered since it failed to. The others may be reporting changes meanwhile. */
+  static awaitsGroup(watch: Watch): boolean {
+    return watch.#spread?.awaitsGroup ?? false;
   }
 
   /** Internal: the keys as of the last reported revision. A sharded watch has its own for each group. */
@@ -156,21 +165,22 @@ export class Watch implements AsyncIterable<WatchEvent> {
   #nextPage(): Promise<Page> {
     // Lets the first page be garbage-collected.
     this.#first = Promise.resolve([]);
-    let { waitMs } = this.#plan;
+    const { waitMs, timeoutMs, onOutage } = this.#plan;
+    let times: PollTimes = { waitMs, timeoutMs: onOutage ? Math.min(timeoutMs, LATE_MS) : timeoutMs };
     const read = async (): Promise<Page> =>
-      this.#hasEnded() ? undefined : await (this.#spread?.next(waitMs) ?? this.#ask(waitMs));
+      this.#hasEnded() ? undefined : await (this.#spread?.next(times) ?? this.#ask(times));
     return this.#unlessEnded(
       throughOutages(read, this.#source.timers, this.#stop.signal, (error, isFirst) => {
-        if (!isFirst || this.#plan.onOutage === undefined) return;
-        waitMs = Math.min(waitMs, OUTAGE_WAIT_MS);
-        this.#plan.onOutage(error);
+        if (!isFirst || onOutage === undefined) return;
+        times = { waitMs: Math.min(waitMs, OUTAGE_WAIT_MS), timeoutMs };
+        onOutage(error);
       }),
     );
   }
 
-  async #ask(waitMs: number): Promise<readonly WatchEvent[]> {
+  async #ask(times: PollTimes): Promise<readonly WatchEvent[]> {
     const { start, end } = this.#plan;
-    const poll = { start, end, ...this.#fetched, waitMs };
+    const poll = { start, end, ...this.#fetched, ...times };
     try {
       const reply = await pollPage(this.#source, this.#plan, poll, { signal: this.#stop.signal });
       this.#fetched = { from: reply.next, skip: reply.skip };

@@ -28,6 +28,10 @@ export class Watches {
     this.#caller = caller;
   }
 
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
   /** Throws a KvdError for invalid options. */
   begin(options: WatchOptions): Watch {
     const consistency = consistencyOf(options, READ_NAMES.watch);

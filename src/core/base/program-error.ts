@@ -59,6 +59,8 @@ type ImportHint =
   | "unchanged"
   | "etcdDump"
   | "pair"
+  | "slash"
+  | "splitList"
   | "lines"
   | "header"
   | "literal"

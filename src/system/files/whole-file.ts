@@ -49,10 +49,11 @@ export class WholeFile {
     return new WholeFile(path, partPath, replacing !== false, part);
   }
 
-  /** Writes a file whose content is already in memory. */
-  static async save(path: string, bytes: Uint8Array, replacing: Replacing, mode = MODE): Promise<void> {
+  /** Writes a file whose content is already in memory. With `content`, a given mode also overrides the umask and the old file's. */
+  static async save(path: string, bytes: Uint8Array, replacing: Replacing, mode?: number): Promise<void> {
     const file = await WholeFile.create(path, replacing, mode);
     try {
+      if (replacing === "content" && mode !== undefined) await file.#part.chmod(mode);
       await file.write(bytes);
       await file.finish();
     } finally {

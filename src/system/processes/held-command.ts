@@ -22,8 +22,8 @@ export interface HeldCommand {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Aborted when the command must stop. */
   readonly lost: AbortSignal;
-  /** Guaranteed remaining lock time, in ms. */
-  readonly heldForMs: () => number;
+  /** Guaranteed remaining lock time, in ms. Absent if the command runs without a lock. */
+  readonly heldForMs?: () => number;
   readonly interruption: EndSignals;
   /** Whether the command's children may keep running without the lock after it exits normally. */
   readonly leavesRunning: boolean;
@@ -56,16 +56,17 @@ export async function runHeld(command: HeldCommand): Promise<HeldEnd> {
 async function runGuarded(command: HeldCommand, guard: SupervisedGuard): Promise<HeldEnd> {
   const tell = (order: GuardOrder): void => guard.tell(order);
   // Do this before starting the command, because this process may be killed or stopped right afterward.
-  const stopSending = sendDeadlines(command, tell);
+  const stopSending = command.heldForMs && sendDeadlines(command.heldForMs, tell);
   const onLost = (): void => tell({ kind: "lost" });
   command.lost.addEventListener("abort", onLost, { once: true });
   let witness: GroupWitness | undefined;
+  let stopTelling: (() => void) | undefined;
   try {
     const child = started(command, guard.mark);
     if (child.pid !== undefined) tell({ kind: "started", pid: child.pid });
     // It starts after the command, so that it cannot receive a signal that the command has missed.
     witness = new GroupWitness();
-    command.interruption.each(async (name) =>
+    stopTelling = command.interruption.each(async (name) =>
       tell({ kind: "signal", name, hasReachedGroup: (await witness?.hasReceived(name)) === true }),
     );
     // These signals go only to the command, because they would kill its workers.
@@ -83,7 +84,8 @@ async function runGuarded(command: HeldCommand, guard: SupervisedGuard): Promise
     return { status, isOverdue, leftovers };
   } finally {
     witness?.close();
-    stopSending();
+    stopTelling?.();
+    stopSending?.();
     command.lost.removeEventListener("abort", onLost);
   }
 }
@@ -100,7 +102,7 @@ function started({ words, environment }: HeldCommand, mark: string): ChildProces
 }
 
 /** Sends the guard the lease's deadline, now and after each extension, until the returned function is called. */
-function sendDeadlines({ heldForMs }: HeldCommand, tell: (order: GuardOrder) => void): () => void {
+function sendDeadlines(heldForMs: () => number, tell: (order: GuardOrder) => void): () => void {
   const ttlMs = heldForMs();
   const marginMs = Math.min(ttlMs * MARGIN_SHARE, MARGIN_MS_MAX);
   let toldMs = 0;

@@ -51,7 +51,7 @@ export function statusOf(end: number | NodeJS.Signals): ShellStatus {
  */
 export class EndSignals {
   readonly #over = new AbortController();
-  readonly #listeners: ((name: EndSignal) => void)[] = [];
+  readonly #listeners = new Set<(name: EndSignal) => void>();
   #first: EndSignal | undefined;
   readonly #onSignal = (name: EndSignal): void => {
     this.#first ??= name;
@@ -71,11 +71,12 @@ export class EndSignals {
     return this.#first === undefined ? undefined : statusOf(this.#first);
   }
 
-  /** Calls `listen` for each subsequent signal. The next Ctrl-C counts as the first. */
-  each(listen: (name: EndSignal) => void): void {
+  /** Calls `listen` for each subsequent signal, until the returned function is called. The next Ctrl-C counts as the first. */
+  each(listen: (name: EndSignal) => void): () => void {
     process.off("SIGINT", this.#onSignal);
     process.on("SIGINT", this.#onSignal);
-    this.#listeners.push(listen);
+    this.#listeners.add(listen);
+    return () => void this.#listeners.delete(listen);
   }
 }
 

@@ -5,6 +5,7 @@
 import { type TxnCompare, type TxnRequest, txnOperation } from "../../client/arguments/txn.ts";
 import type { Client } from "../../client/client.ts";
 import type { Revisions } from "../../client/options.ts";
+import { formatRevisions } from "../../client/past/revisions.ts";
 import type { RestoreStep } from "../../client/replies.ts";
 import { watchedInterval } from "../../client/watches/watches.ts";
 import { equalBytes, keyAfter, prefixEnd } from "../../core/base/bytes.ts";
@@ -31,8 +32,9 @@ const OWNER_BYTES = 1024;
 const CHANGED = "the prefix has changed since the plan; run the command again to see a new one";
 
 export interface Applied {
-  /** To undo it, restore from `before`, and only the revisions `written`. */
+  /** The states on either side of the changes. */
   readonly before: Revisions;
+  readonly after: Revisions;
   readonly written: string | undefined;
   /** Finds the keys that another client changed meanwhile, and that therefore differ from the source. */
   overtaken(): Promise<readonly Uint8Array[]>;
@@ -62,6 +64,7 @@ export async function applyWhole(client: Client, reviewed: Plan): Promise<Applie
     if (succeeded)
       return {
         before: revision - 1,
+        after: revision,
         written: `${revision}`,
         overtaken: () => deletedAmong(unguarded, client, plan, revision),
       };
@@ -76,7 +79,8 @@ export async function applyInParts(
   onStart: (before: Revisions) => void,
   onWritten: () => void,
 ): Promise<Applied> {
-  const job = await client.restore({ prefix: plan.source.prefix, from: async function* () {} });
+  const { prefix } = plan.source;
+  const job = await client.restore({ prefix, from: async function* () {} });
   // The restore has pinned its state before this check, so its undo leads back to the plan's.
   await confirmed(client, plan);
   onStart(job.seen);
@@ -86,12 +90,10 @@ export async function applyInParts(
       difference: { ...change, before: change.after, after: change.before },
     }),
   );
-  const overtaken: Uint8Array[] = [];
-  for await (const { action, difference } of job.apply(steps)) {
-    if (action === "leave") overtaken.push(difference.key);
-    onWritten();
-  }
-  return { before: job.seen, written: job.written, overtaken: async () => overtaken };
+  for await (const _ of job.apply(steps)) onWritten();
+  const after = await client.revisions({ prefix });
+  const overtaken = async () => (await planOf(client, plan)).changes.map(({ key }) => key);
+  return { before: job.seen, after, written: job.written, overtaken };
 }
 
 /** Rejects with `condition_failed` if a key without a lease or a TTL differs from what it was at `from`. */
@@ -100,7 +102,9 @@ export async function refuseChangesSince(client: Client, prefix: Uint8Array, fro
     const now = await client.get(key);
     const isPermanent = now.record?.leaseId === 0 && now.timeLeftMs === undefined;
     if (isPermanent || (before?.leaseId === 0 && timeLeftMs === undefined))
-      throw conflict(`${showKey(key)} has changed since the reviewed revision; review a new plan`);
+      throw conflict(
+        `${showKey(key)} has changed since revision ${formatRevisions(from)}; review a new plan`,
+      );
   }
 }
 

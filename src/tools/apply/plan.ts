@@ -1,11 +1,14 @@
 import { createHash } from "node:crypto";
 import type { Client } from "../../client/client.ts";
+import { treeOf } from "../../client/live/tree-keys.ts";
 import type { Revisions } from "../../client/options.ts";
 import type { Difference } from "../../client/replies.ts";
+import type { Item } from "../../client/watches/states.ts";
 import { equalBytes } from "../../core/base/bytes.ts";
-import { ProgramError } from "../../core/base/program-error.ts";
+import { hinted, ProgramError, usageError } from "../../core/base/program-error.ts";
 import type { KeyRecord } from "../../core/kv/key-record.ts";
 import { keyText, textBytes } from "../../core/kv/key-text.ts";
+import { lockOf } from "../../core/kv/lock-key.ts";
 import { showKey } from "../../system/text/key-text.ts";
 import { expires, type Source } from "./source.ts";
 
@@ -16,6 +19,8 @@ const NEW_RECORD = { createRevision: 0, modRevision: 0, version: 0, leaseId: 0 }
 export interface Plan {
   readonly source: Source;
   readonly prunes: boolean;
+  /** Whether a list that is one value may replace the keys of its items. */
+  readonly joinsLists: boolean;
   /** The plan is based on a state at or after this. */
   readonly seen: Revisions;
   /** From the stored record to the wanted one, in key order. */
@@ -28,14 +33,15 @@ export interface Plan {
   readonly bytes: number;
   /** The number of keys that the source lacks, and that stay without `prunes`. */
   readonly kept: number;
+  readonly unchanged: number;
   /** Identifies `stored` and `changes`. Unlike a revision, it can be checked after the history is compacted. */
   readonly digest: string;
 }
 
-/** Reads the prefix. Rejects with a ProgramError if the source would overwrite an expiring key. */
+/** Reads the prefix. Rejects with a ProgramError if the source would overwrite an expiring key, or leave no valid tree. */
 export async function planOf(
   client: Client,
-  { source, prunes }: Pick<Plan, "source" | "prunes">,
+  { source, prunes, joinsLists }: Pick<Plan, "source" | "prunes" | "joinsLists">,
   onProgress: (key: Uint8Array) => void = () => undefined,
 ): Promise<Plan> {
   const { prefix } = source;
@@ -44,12 +50,14 @@ export async function planOf(
   const changes = new Map<string, Difference>();
   const stored = new Map<string, number>();
   const spared: Uint8Array[] = [];
-  let [bytes, kept] = [0, 0];
+  /** The keys that stay. The reader needs only to know whether a value is empty. */
+  const staying: Item[] = [];
+  let [bytes, kept, unchanged] = [0, 0, 0];
   for await (const item of client.scan({ prefix })) {
     const { key, record } = item;
     const name = keyText(key);
-    const value = missing.get(name);
-    const isEqual = missing.delete(name) && value !== undefined && equalBytes(value, record.value);
+    const value = source.values.get(name);
+    missing.delete(name);
     onProgress(key);
     bytes += record.value.length;
     if (expires(item)) {
@@ -58,14 +66,63 @@ export async function planOf(
       spared.push(key);
     } else {
       stored.set(name, record.modRevision);
-      if (value === undefined && !prunes) kept++;
-      else if (!isEqual) changes.set(name, changeOf(key, record, value));
+      if (value !== undefined) {
+        if (equalBytes(value, record.value)) unchanged++;
+        else changes.set(name, changeOf(key, record, value));
+        continue;
+      }
+      if (!joinsLists) refuseJoinedList(source, name);
+      const isHidden = source.hides(name);
+      if (source.replaces(name, record.value) || (prunes && !isHidden)) {
+        changes.set(name, changeOf(key, record, undefined));
+        continue;
+      }
+      if (!isHidden) kept++;
+      for (const map of source.emptyMapsAbove(name)) missing.delete(map);
     }
+    if (!lockOf(key, record))
+      staying.push({ key: textBytes(name), value: new Uint8Array(record.value.length && 1) });
   }
+  refuseInvalidTree(source, staying);
   for (const [name, value] of missing) changes.set(name, changeOf(textBytes(name), undefined, value));
   const sorted = [...changes.keys()].sort().flatMap((name) => changes.get(name) ?? []);
   const digest = digestOf(stored, sorted);
-  return { source, prunes, seen, changes: sorted, stored, spared, bytes, kept, digest };
+  return {
+    source,
+    prunes,
+    joinsLists,
+    seen,
+    changes: sorted,
+    stored,
+    spared,
+    bytes,
+    kept,
+    unchanged,
+    digest,
+  };
+}
+
+/** An application that reads a key for each item would lose the list. */
+function refuseJoinedList(source: Source, name: string): void {
+  const list = source.listAbove(name);
+  if (list !== undefined)
+    throw hinted(
+      "splitList",
+      usageError(`nothing was changed: ${showKey(textBytes(list))} has a key for each item`),
+    );
+}
+
+/** Reads the resulting state as `client.live` will. */
+function refuseInvalidTree({ prefix, values }: Source, staying: readonly Item[]): void {
+  const wanted = Array.from(values, ([name, value]) => ({ key: textBytes(name), value }));
+  try {
+    treeOf([...wanted, ...staying], prefix, () => "");
+  } catch (error) {
+    const advice = "remove that key from the source or the prefix, or copy such data with import";
+    throw usageError(
+      `nothing was changed: services could not read ${showKey(prefix)}, because ${(error as Error).message}: ${advice}`,
+    );
+  }
 }
 
 export function conflict(reason: string): ProgramError {

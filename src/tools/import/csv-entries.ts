@@ -172,10 +172,7 @@ function entryOfRow({ cells, where }: Row, header: Row, columns: ReadonlyMap<num
     // R writes NA for a missing number.
     if (field === "ttl_ms" && cell && cell !== "NA") fields[field] = TTL.test(cell) ? Number(cell) : cell;
     if (field === "ttl_ms") continue;
-    if (cell === undefined)
-      throw usageError(
-        `${where} has too few fields: expected a key and a value, not only '${cells.join().slice(0, 40)}'`,
-      );
+    if (cell === undefined) throw usageError(`${where} has too few fields: expected a key and a value`);
     if (field === "key") refuseInvisible(cell, where);
     fields[field] = cell;
   }

@@ -1,8 +1,10 @@
+import stripJsonComments from "strip-json-comments";
+import { encodedIn } from "../../client/live/tree-keys.ts";
 import { hinted, usageError } from "../../core/base/program-error.ts";
 import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
 import type { FoundEntry } from "./entry.ts";
 import { entryOfFields, entryOfLine, entryOfRecord, type RecordSource, storedValueOf } from "./records.ts";
-import { entriesOfTree } from "./tree-entries.ts";
+import { entriesOfTree, type TreeOptions } from "./tree-entries.ts";
 
 type JsonObject = Extract<Json, { kind: "object" }>;
 
@@ -21,10 +23,11 @@ const BESIDE_LIST: ReadonlyMap<string, RegExp> = new Map([
 
 /** Reads JSON: an array of records, an object around one, a map of keys to values, or one record on each line. */
 export function entriesOfDocument(
-  text: string,
+  written: string,
   source: RecordSource,
-  mayNest: boolean,
+  tree: TreeOptions | undefined,
 ): Iterable<FoundEntry> {
+  const text = tree ? stripJsonComments(written, { trailingCommas: true }) : written;
   const json = parseJson(Buffer.from(text), "refused");
   if (typeof json === "string") return entriesOfLines(text, json, source);
   if (json.kind === "array") return entriesOfList(json.items, source);
@@ -32,8 +35,9 @@ export function entriesOfDocument(
   const { members } = json;
   const names = [...members.keys()].map((name) => name.toLowerCase().replace(/_b64$/, ""));
   const isDump = source.format !== "json";
-  if (mayNest && !isDump && !hasRecords(json, names)) return entriesOfTree(json);
-  if (mayNest && !source.isNamed && isPair(names))
+  if (tree && !isDump && !hasRecords(json, names))
+    return entriesOfTree(json, { ...tree, isFlat: isFlat(json, source) });
+  if (tree && !source.isNamed && isPair(names))
     throw hinted("pair", usageError("an object with a key and a value can be two settings or one record"));
   if (names.includes("key") && (isDump || names.includes("value")))
     return [entryOfRecord(json, "entry 1 (an object with a key and a value is one entry)", source, "line")];
@@ -55,7 +59,21 @@ export function entriesOfDocument(
     throw usageError(
       `${source.format} does not export such an object: if its values are base64, convert it with jq to_entries; otherwise read it as json`,
     );
-  return [...members].map(([key, { value }], index) => entryOfMember(key, value, `entry ${index + 1}`));
+  return [...members].flatMap(
+    ([key, { value }], index) => entryOfMember(key, value, `entry ${index + 1}`, source) ?? [],
+  );
+}
+
+/** Whether the names are whole keys. They are in a file of `watch --write`, whose values are all text or bytes. */
+function isFlat({ members }: JsonObject, { isNamed }: RecordSource): boolean {
+  const values = Array.from(members.values(), ({ value }) => encodedIn(value) ?? value);
+  const names = [...members.keys()];
+  if (values.some(({ kind }) => kind !== "scalar") || names.some((name) => name.startsWith("/")))
+    return false;
+  if (values.every((value) => value.kind === "scalar" && value.text.startsWith('"'))) return true;
+  const name = names.find((one) => one.includes("/"));
+  if (name === undefined || isNamed) return name !== undefined;
+  throw hinted("slash", usageError(`${JSON.stringify(name)} can be a path or one name`));
 }
 
 /** Whether an object is one record, or a list of records as kvd or etcd prints it. Settings may have the same names. */
@@ -81,13 +99,17 @@ function entriesOfList(items: readonly Json[], source: RecordSource): readonly F
   return items.map((item, index) => entryOfRecord(item, `entry ${index + 1}`, source, "item"));
 }
 
-function entryOfMember(key: string, value: Json, where: string): FoundEntry {
+function entryOfMember(
+  key: string,
+  value: Json,
+  where: string,
+  { warn }: RecordSource,
+): FoundEntry | undefined {
   if (value.kind !== "scalar")
     throw usageError(
       `${JSON.stringify(key)} has a nested JSON value: flatten it to keys such as "a/b", or store each value as JSON text with jq to_entries`,
     );
-  if (value.text === "null")
-    throw usageError(`${JSON.stringify(key)} has a null value: remove it, or write ""`);
+  if (value.text === "null") return void warn(`${where}: ${JSON.stringify(key)} is null, so it gets no key`);
   return { ...entryOfFields({ key, value: storedValueOf(value) }, where), bare: "member" };
 }
 

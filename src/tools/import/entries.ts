@@ -1,6 +1,6 @@
 // Turns a file into entries, without a cluster. The format is given, and the contents never select another. The whole input is
 // validated before the caller gets an entry, so an invalid one writes nothing.
-import { unreachable } from "../../core/base/assert.ts";
+import { present, unreachable } from "../../core/base/assert.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import { type HintedError, hinted, usageError } from "../../core/base/program-error.ts";
 import { isBase64 } from "../../core/base/text/base64.ts";
@@ -17,7 +17,7 @@ import type { ImportFormat } from "./format.ts";
 import { entriesOfProperties } from "./properties-entries.ts";
 import { entryOfLine } from "./records.ts";
 import { entriesOfRedis } from "./redis-entries.ts";
-import { entriesOfTree } from "./tree-entries.ts";
+import { entriesOfTree, type TreeOptions } from "./tree-entries.ts";
 
 /** The limit for a JSON line. It fits the longest key and value with every byte escaped. */
 const LINE_LENGTH_MAX = 10_000_000;
@@ -29,8 +29,8 @@ const APPENDED_LINE_END = "\u0a0d";
 
 export interface ReadOptions {
   readonly format: ImportFormat | "yaml";
-  /** In a `tree`, JSON may be nested, and a repeated key is left to `check`. */
-  readonly shape: "flat" | "tree";
+  /** In a tree, JSON may be nested and have comments, and a repeated key is left to `check`. */
+  readonly tree: TreeOptions | undefined;
   /** Whether the user named the format, rather than the file's extension or the default. */
   readonly isNamed: boolean;
   /** Whether a table has a header. */
@@ -139,17 +139,18 @@ function tooLarge(limit: string): Error {
 async function wholeEntries(
   text: string,
   format: Exclude<ReadOptions["format"], "jsonl">,
-  { shape, isNamed, hasHeader, isTsv, isLiteral, warn }: ReadOptions,
+  { tree, isNamed, hasHeader, isTsv, isLiteral, warn }: ReadOptions,
 ): Promise<Iterable<FoundEntry>> {
-  const unique = (entries: readonly FoundEntry[]) =>
-    shape === "tree" ? entries : lastOfEachKey(entries, warn);
+  const unique = (entries: readonly FoundEntry[]) => (tree ? entries : lastOfEachKey(entries, warn));
   switch (format) {
-    case "yaml":
-      return entriesOfTree((await import("./yaml-json.ts")).jsonOfYaml(text));
+    case "yaml": {
+      const how = present(tree, "YAML is read as a tree");
+      return entriesOfTree((await import("./yaml-json.ts")).jsonOfYaml(text, how.splitsLists), how);
+    }
     case "json":
     case "consul":
     case "etcd":
-      return entriesOfDocument(text, { format, isNamed, warn }, shape === "tree");
+      return entriesOfDocument(text, { format, isNamed, warn }, tree);
     case "csv":
       return entriesOfCsv(text, hasHeader, isTsv, warn);
     case "redis":

@@ -13,6 +13,8 @@ export interface FoundEntry {
   readonly where: string;
   /** Set if the entry is JSON with only a key and a value, so that no field shows which program wrote it. */
   readonly bare?: BareShape;
+  /** What the entry stands for in a tree. One that is `cleared` has no key: see `Leaf`. */
+  readonly role?: "list" | "emptyMap" | "cleared";
 }
 
 /** A record on its own line, a record in an array, or a member of a flat object. */

@@ -3,6 +3,8 @@ import { usageError } from "../../core/base/program-error.ts";
 import type { FoundEntry } from "./entry.ts";
 import { textEntry } from "./records.ts";
 
+const MALFORMED_ESCAPE = /^(?!\s*[#!])(?:[^\\]|\\.)*?\\u(?![\da-fA-F]{4})/;
+
 /** Reads a Java properties file by the rules of `java.util.Properties.load`. */
 export function entriesOfProperties(text: string): readonly FoundEntry[] {
   return parsed(text)
@@ -13,7 +15,9 @@ export function entriesOfProperties(text: string): readonly FoundEntry[] {
 function parsed(text: string): Properties {
   try {
     return new Properties(text);
-  } catch (error) {
-    throw usageError(`${(error as Error).message}: write \\\\ for a backslash`);
+  } catch {
+    const line = text.split("\n").findIndex((one) => MALFORMED_ESCAPE.test(one)) + 1;
+    // biome-ignore lint/style/useErrorCause: the cause quotes the value, which may be a secret
+    throw usageError(`line ${line} has a malformed \\u escape: write \\\\ for a backslash`);
   }
 }

@@ -1,10 +1,13 @@
-// Converts YAML to JSON without interpreting any scalar. A YAML loader would turn `1.10` into 1.1, and `007` into 7.
+// Converts YAML to JSON. The parser decides what each scalar is, but its text stays as written: a YAML loader would turn `1.10`
+// into 1.1, and `007` into 7.
 import {
   type Alias,
   type Document,
   isAlias,
   isMap,
+  isPair,
   isScalar,
+  isSeq,
   LineCounter,
   type Node,
   parseAllDocuments,
@@ -22,15 +25,14 @@ const CHARACTERS_MAX = 4 * 1024 * 1024;
 /** A few lines of aliases can stand for billions of values. Each value counts with its length, and with `NODE_WEIGHT`. */
 const EXPANDED_WEIGHT_MAX = 16 * CHARACTERS_MAX;
 const NODE_WEIGHT = 32;
-const JSON_LITERAL = /^(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)$/;
-/** Any other tag, such as `!vault` or `!!binary`, means that the text is not the value. */
-const PLAIN_TAG = /^tag:yaml\.org,2002:(?:str|int|float|bool|null|map|seq)$/;
+const TAG_WARNINGS = ["TAG_RESOLVE_FAILED", "BAD_COLLECTION_TYPE"];
+const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 
 /** Null stands for an omitted key or value. */
 type Part = Node | null;
 
 /** Throws a usage error that names the line. */
-export function jsonOfYaml(text: string): Json {
+export function jsonOfYaml(text: string, splitsLists: boolean): Json {
   if (text.length > CHARACTERS_MAX)
     throw usageError(
       `the input exceeds ${CHARACTERS_MAX} characters, the limit for YAML: convert it to JSON`,
@@ -39,20 +41,28 @@ export function jsonOfYaml(text: string): Json {
   const refusal = (offset: number, reason: string): Error =>
     usageError(`line ${lines.linePos(offset).line}: ${reason}`);
   // The parser's own duplicate key check takes quadratic time.
-  const options = { schema: "failsafe", lineCounter: lines, prettyErrors: false, uniqueKeys: false };
+  const options = { merge: true, lineCounter: lines, prettyErrors: false, uniqueKeys: false };
   const documents = parseAllDocuments(text, options);
   const [error] = documents.flatMap(({ errors }) => errors);
   if (error !== undefined)
     throw refusal(
       error.pos[0],
-      // After a colon, the parser quotes the input, which may be a secret.
-      `${error.message.split(": ")[0]}; check the indentation and quotes of this line and its neighbors`,
+      // After a colon or a backslash, the parser quotes the input, which may be a secret.
+      `${error.message.split(/: | \\/)[0]}; check the indentation and quotes of this line and its neighbors`,
     );
+  // With a tag such as `!vault`, the text is not the value.
+  const tag = documents.flatMap(({ warnings }) => warnings).find(({ code }) => TAG_WARNINGS.includes(code));
+  if (tag !== undefined)
+    throw refusal(tag.pos[0], "this tag is not supported: if the ! is text, put the value in quotes");
   const [first, second] = documents.filter(({ contents }) => !isOmitted(contents));
   if (second !== undefined)
-    throw refusal(second.range[0], "a second document begins here: merge it, or remove it");
-  const converter = first && new Converter(first, (node, reason) => refusal(node?.range?.[0] ?? 0, reason));
-  const json = parseJson(Buffer.from(converter?.jsonOf(first?.contents ?? null, 0) ?? "{}"));
+    throw refusal(
+      second.range[0],
+      "a second document begins here: to store the file whole, apply its directory; or split it, and pass the parts that you need as layers",
+    );
+  const converter =
+    first && new Converter(first, splitsLists, (node, reason) => refusal(node?.range?.[0] ?? 0, reason));
+  const json = parseJson(Buffer.from(converter?.jsonOf(first?.contents ?? null, 0, false) ?? "{}"));
   assert(typeof json !== "string", "the converter writes valid JSON");
   return json;
 }
@@ -65,9 +75,11 @@ class Converter {
   /** The parser's own lookup reads the whole document for each alias. */
   readonly #targets = new Map<Alias, Exclude<Node, Alias>>();
   readonly #refusal: (node: Part, reason: string) => Error;
+  readonly #splitsLists: boolean;
   #weight = 0;
 
-  constructor(document: Document, refusal: (node: Part, reason: string) => Error) {
+  constructor(document: Document, splitsLists: boolean, refusal: (node: Part, reason: string) => Error) {
+    this.#splitsLists = splitsLists;
     this.#refusal = refusal;
     const anchors = new Map<string, Exclude<Node, Alias>>();
     visit(document, {
@@ -77,8 +89,8 @@ class Converter {
           if (target === undefined)
             throw refusal(node, "this alias has no anchor: if it is text, put it in quotes");
           this.#targets.set(node, target);
-        } else if (node.tag !== undefined && !PLAIN_TAG.test(node.tag))
-          throw refusal(node, "tags are not supported: if the ! is text, put the value in quotes");
+        } else if (isSeq(node) && node.items.some(isPair))
+          throw refusal(node, "a list of pairs is not supported: write a map");
         else if (node.anchor !== undefined && isOmitted(node))
           throw refusal(node, "this anchor has no value: if the & is text, put the value in quotes");
         else if (node.anchor !== undefined) anchors.set(node.anchor, node);
@@ -86,17 +98,15 @@ class Converter {
     });
   }
 
-  jsonOf(part: Part, depth: number): string {
+  /** Inside a value that is stored as JSON text, `False` has to become `false`. */
+  jsonOf(part: Part, depth: number, isInJson: boolean): string {
     const node = this.#resolved(part, depth);
-    if (node === null) return '""';
-    if (isScalar(node)) {
-      const isLiteral =
-        node.type === "PLAIN" && !node.tag?.endsWith("str") && JSON_LITERAL.test(textOf(node));
-      return isLiteral ? textOf(node) : JSON.stringify(textOf(node));
-    }
-    if (!isMap(node)) return `[${node.items.map((item) => this.jsonOf(item as Part, depth + 1))}]`;
+    if (node === null) return "null";
+    if (isScalar(node)) return jsonOfScalar(node, isInJson);
+    if (!isMap(node))
+      return `[${node.items.map((item) => this.jsonOf(item as Part, depth + 1, !this.#splitsLists))}]`;
     const members = [...this.#membersOf(node, depth)];
-    return `{${members.map(([name, value]) => `${JSON.stringify(name)}:${this.jsonOf(value, depth + 1)}`)}}`;
+    return `{${members.map(([name, value]) => `${JSON.stringify(name)}:${this.jsonOf(value, depth + 1, isInJson)}`)}}`;
   }
 
   /** A map's own members override those that it merges with `<<`, and an earlier merge overrides a later one. */
@@ -107,7 +117,7 @@ class Converter {
       const key = this.#resolved(part, depth);
       if (!isScalar(key))
         throw this.#refusal(part, "a name must be text: if {{ }} is part of a value, put it in quotes");
-      if (key.type === "PLAIN" && textOf(key) === "<<") merged.push(value);
+      if (typeof key.value === "symbol") merged.push(value);
       else if (members.has(textOf(key)))
         throw this.#refusal(part, `${textOf(key)} is given twice: remove one`);
       else members.set(textOf(key), value);
@@ -133,6 +143,15 @@ class Converter {
       throw this.#refusal(part, `the nesting exceeds ${DEPTH_MAX} levels, or an alias refers to itself`);
     return node;
   }
+}
+
+function jsonOfScalar(scalar: Scalar, isInJson: boolean): string {
+  const { value } = scalar;
+  if (value === null || (typeof value === "boolean" && isInJson)) return `${value}`;
+  if (value instanceof Uint8Array)
+    return JSON.stringify({ value_b64: Buffer.from(value).toString("base64") });
+  const text = textOf(scalar);
+  return typeof value === "number" && JSON_NUMBER.test(text) ? text : JSON.stringify(text);
 }
 
 function textOf({ source = "" }: Scalar): string {

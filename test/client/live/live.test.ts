@@ -1,6 +1,8 @@
+import { inspect } from "node:util";
 import t from "tap";
 import { z } from "zod";
 import type { KvdError } from "../../../src/core/base/errors.ts";
+import { awaitMoves } from "../../../src/lab/shards/recovery.ts";
 import { threeNodes } from "../../framework/simulation/fake-nodes.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 
@@ -28,7 +30,10 @@ t.test(
     await cluster.runFor(100);
     t.strictSame([live.value.workers, live.revision, live.isCurrent], [5, good.revision, true]);
     t.match(errors, [
-      { message: /^'app\/' is invalid at revision 3: workers: /, failure: { code: "bad_value" } },
+      {
+        message: /^'app\/' is invalid at revision 3: the schema rejects workers; /,
+        failure: { code: "bad_value" },
+      },
     ]);
     t.equal(live.error, errors[0]);
     await t.rejects(
@@ -68,7 +73,8 @@ t.test("a key is JSON, a prefix is nested text, and no name is special", async (
   await t.rejects(read({ prefix: "q" }), /end it with a separator/);
   await t.rejects(read({}), /either a key or a prefix/);
   await t.rejects(read({ key: "k", schema: {} }), /expected a Standard Schema/);
-  await t.rejects(read({ key: "k", schema: async () => Promise.reject(new Error("no")) }), /revision 2: no$/);
+  const rejecting = { key: "k", schema: async () => Promise.reject(new Error("no")), showValues: true };
+  await t.rejects(read(rejecting), /revision 2: no$/);
 });
 
 t.test("a loop gets each value whole, is not woken by an equal one, and ends on close", async (t) => {
@@ -98,11 +104,13 @@ t.test("without a quorum, a live value says so, and starts only if that is allow
   await ended(client.put("k", "1", { timeoutMs: 30_000 }));
   const errors: KvdError[] = [];
   const options = { key: "k", schema: z.number(), onError: (error: KvdError) => errors.push(error) };
-  const running = await ended(client.live(options));
+  const running = await ended(client.live({ ...options, timeoutMs: 120_000 }));
   await cluster.runFor(1000);
   await ended(client.put("other", ""));
   for (const id of [1, 2]) node(id).host.pause();
-  await cluster.runFor(30_000);
+  await cluster.runFor(11_000);
+  t.equal(running.isCurrent, false, "whatever the timeout for the start is");
+  await cluster.runFor(19_000);
   t.strictSame(
     [running.isCurrent, running.value, errors.map(({ failure }) => failure.retryable)],
     [false, 1, [true]],
@@ -177,4 +185,56 @@ t.test("timers run while a backlog is validated", async (t) => {
   await world.run(500);
   t.equal(order.join(), Array(5).fill("state,timer").join());
   client.close();
+});
+
+t.test("an error has no value, even in its cause, unless that is asked for", async (t) => {
+  const { client, ended } = virtualCluster(1);
+  await ended(client.put("a/keys", "[s3cret]"));
+  for (const keys of [
+    z.string().transform((text) => JSON.parse(text)),
+    z.string().refine(() => false, { error: ({ input }) => `${input}` }),
+  ])
+    for (const showValues of [false, true]) {
+      const error = await ended(client.live({ prefix: "a/", schema: z.object({ keys }), showValues })).catch(
+        asItIs,
+      );
+      t.match(error, { failure: { code: "bad_value" } });
+      t.equal(inspect(error, { depth: 9, showHidden: true }).includes("s3cret"), showValues);
+    }
+});
+
+t.test("an async check of zod runs once, so that no promise of it is abandoned", async (t) => {
+  const { client, ended } = virtualCluster(1);
+  const failing = z.unknown().transform(() => Promise.reject(new Error("no")));
+  // As in zod 4.0 to 4.6.
+  const old = Object.create(failing, {
+    "~standard": { value: { validate: () => t.fail("validate was called") } },
+  });
+  await t.rejects(ended(client.live({ key: "k", schema: old })), /the schema threw an error/);
+});
+
+t.test("a live value is not current while one of its groups is down", async (t) => {
+  const { client, ended, cluster, node } = virtualCluster(5);
+  await ended(client.shards.spread("a/t/", 1, { timeoutMs: 30_000 }));
+  await awaitMoves(cluster);
+  await ended(client.put("a/t/{1}", "1", { timeoutMs: 30_000 }));
+  const errors: KvdError[] = [];
+  const live = await ended(
+    client.live({ prefix: "a/", schema: asItIs, onError: (error) => errors.push(error) }),
+  );
+  const victims = [1, 2, 3, 4, 5]
+    .map(node)
+    .filter(({ groups }) => [...groups].length > 1)
+    .slice(-2);
+  for (const { host } of victims) host.pause();
+  await cluster.runFor(12_000);
+  await ended(client.put("a/root", "2", { timeoutMs: 30_000 }));
+  for (let sample = 0; sample < 20; sample++) {
+    await cluster.runFor(500);
+    t.equal(live.isCurrent, false);
+  }
+  t.strictSame([live.value, errors.length], [{ root: "2", t: { "{1}": "1" } }, 1]);
+  for (const { host } of victims) host.resume();
+  await cluster.runFor(20_000, () => live.isCurrent);
+  t.equal(live.isCurrent, true);
 });

@@ -17,7 +17,7 @@ async function read(format: ImportFormat, text: string | Uint8Array, options: Pa
   const defaults = { isNamed: true, hasHeader: true, isTsv: false, isLiteral: false, check: () => {} };
   const entries = await entriesIn(pieces, {
     ...defaults,
-    shape: "flat",
+    tree: undefined,
     format,
     warn: (one) => warnings.push(one),
     ...options,
@@ -57,6 +57,7 @@ t.test("a file reads the same however it was saved", async (t) => {
     ["json", '{"header":"top","kvs":"2"}', ["header=top", "kvs=2"]],
     ["json", '{"host":"db","key":"abc"}', ["host=db", "key=abc"]],
     ["consul", CONSUL, ["a=1"]],
+    ["json", '{"a":"1","b":null}', ["a=1"]],
     ["consul", '[{"Key":"a","Value":"MQ==","ModifyIndex":4},{"Key":"b/","Value":null}]', ["a=1", "b/="]],
     ["etcd", ETCD, ["a=1"]],
     ["etcd", '{"header":{"revision":4}}', []],
@@ -110,7 +111,7 @@ t.test("invalid or ambiguous input is refused with its position and cause", asyn
     ["json", '{"records":[{"key":"a","value":"1"}],"items":[]}', /'records' would be lost/],
     ["json", '{"host":"db","key":"a","value":"1"}', /a key and a value is one entry.*'host'/],
     ["json", '{"db":{"port":1}}', /nested JSON.*jq to_entries/],
-    ["json", '{"db":null}', /null value/],
+    ["json", '[{"key":"db","value":null}]', /null value/],
     ["json", `[${"1,".repeat(4_000_001)}1]`, /exceeds 4000000 fields/],
     [
       "etcd",
@@ -158,7 +159,7 @@ t.test("invalid or ambiguous input is refused with its position and cause", asyn
     ["env", "A=1\nB='x\n", /line 2: the quote is not closed/],
     ["env", 'A="x\nB="y"\n', /line 1: the quote is not closed, or text follows it/],
     ["env", String.raw`DIR="C:\new"`, /DIR has .* a line break or part of a path/],
-    ["properties", "\na=\\user", /malformed escaped unicode.*for a backslash/],
+    ["properties", "\na=\\user", /^line 2 has a malformed .*for a backslash/],
     ["properties", Buffer.from("a=1\n", "utf16le"), /not UTF-8 text: save it as UTF-8/],
   ] as const)
     t.match(await refusal(format, text), says, String(text).slice(0, 80));
@@ -173,7 +174,7 @@ t.test("the contents never select another format, and the error names --format",
 t.test("an error that another format would not fix does not name --format", async (t) => {
   for (const [format, text] of [
     ["jsonl", '{"key":"a","value":"1"}\n{"key":'],
-    ["json", '{"a":null}'],
+    ["json", '[{"key":"a","value":null}]'],
     ["csv", "key,value\na\n"],
     ["env", "A=x#y\n"],
   ] as const)

@@ -12,7 +12,7 @@ import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { warn } from "../../shared/program/output.ts";
 import { timeLimitOf, withClient } from "../../shared/session/session.ts";
 import { GRACE_MS, notFinished } from "../../shared/session/time-limit.ts";
-import { jobEnvironment } from "./job-environment.ts";
+import { jobEnvironment, warnOfReplacedGuard } from "./job-environment.ts";
 
 const NOTHING_HELD =
   "there is no command, and the input has ended, so nothing was held: specify a command after --, or hold it with --until-signal";
@@ -95,8 +95,7 @@ async function hold(
       };
       const heldForMs = (): number => lock.heldForMs;
       const leavesRunning = run.args.flag("leave-running");
-      const onGuardReplaced = (signal: string): void =>
-        warn(run, `the command's guard process was killed by ${signal}; started a new one`);
+      const onGuardReplaced = (signal: string): void => warnOfReplacedGuard(run, signal);
       const command = { words, environment, lost, heldForMs, interruption, leavesRunning, onGuardReplaced };
       const ended = await runHeld(command);
       ({ status, isOverdue } = ended);

@@ -17,6 +17,7 @@ import type { Json, Result } from "../../shared/program/result.ts";
 import { interrupted, timeLimitOf, withClient } from "../../shared/session/session.ts";
 import { newTtlOf, readValue, VALUE_OPTIONS } from "../data/data-options.ts";
 import { holdDuring } from "./hold-during.ts";
+import { jobWordsOf } from "./job-environment.ts";
 import { warnOfOutage } from "./watch.ts";
 
 const HOLD_OPTIONS: Readonly<Record<string, Options>> = {
@@ -263,13 +264,10 @@ function lockNameOf(args: Arguments): string {
   return name;
 }
 
-/** The command's words, which must be valid UTF-8 to be passed on unchanged. */
 function heldWordsOf({ args }: Run): readonly string[] {
-  const words = args.texts("command");
-  if (words[0] === "") throw usageError("the command after -- is empty");
+  const words = jobWordsOf(args);
   if (words.length > 0 && args.flag("until-signal"))
     throw usageError("--until-signal and a command are mutually exclusive");
-  for (const word of words) refuseReplaced(word, "such an argument cannot be passed on");
   return words;
 }
 

@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import type { Readable } from "node:stream";
-import type { PutChange, WatchEvent } from "../../../client/replies.ts";
-import { usageError } from "../../../core/base/program-error.ts";
+import type { KeyChange, PutChange, WatchEvent } from "../../../client/replies.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Timer } from "../../../core/base/seams.ts";
 import { utf8Text } from "../../../core/base/text/utf8.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";
@@ -24,6 +24,10 @@ export function endText(end: CommandEnd): string {
     case "failed":
       return `could not be run (${end.message})`;
   }
+}
+
+export function unchanged(): ProgramError {
+  return new ProgramError("timed out waiting for a change", { reason: "negative", code: "unchanged" });
 }
 
 /** The shell command of `--exec`. */
@@ -108,7 +112,7 @@ function handOver(output: Readable, descriptor: number): void {
 }
 
 /** `KVD_KEY` is omitted if an environment variable cannot hold the key. */
-export function inputOf(change: Change): CommandInput {
+export function inputOf(change: KeyChange & Pick<Change, "endsRevision">): CommandInput {
   const key = utf8Text(change.key);
   const variables = {
     KVD_EVENT: change.kind,
@@ -121,7 +125,7 @@ export function inputOf(change: Change): CommandInput {
   return { variables, stdin: change.kind === "put" ? change.record.value : undefined };
 }
 
-function putVariables({ record }: PutChange): Readonly<Record<string, string | undefined>> {
+function putVariables({ record }: Pick<PutChange, "record">): Readonly<Record<string, string | undefined>> {
   return {
     KVD_VERSION: `${record.version}`,
     KVD_LEASE: record.leaseId === 0 ? undefined : `${record.leaseId}`,

@@ -7,7 +7,9 @@ import type { Watch } from "../../../client/watches/watch.ts";
 import { offsetOf } from "../../../client/watches/watch-cursor.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import type { Timer } from "../../../core/base/seams.ts";
 import { TIME_FORMS } from "../../../core/base/text/point-in-time.ts";
+import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { keepSigtermFatal, untilInterrupted } from "../../../system/processes/signals.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
@@ -16,16 +18,27 @@ import { print, printResult, warn } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { interrupted, timeLimitOf, timeoutOf } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
-import { keepSnapshot } from "../config/snapshot-file.ts";
+import { FOLLOWER_OPTIONS } from "../config/follower.ts";
+import { keepWritten, type Writing } from "../config/written-file.ts";
 import { bursts } from "../data/bursts.ts";
 import { eventResult } from "../data/change-lines.ts";
 import { keyOf } from "../data/data-options.ts";
 import { withPrefixClient } from "../data/prefix-client.ts";
-import { writeWatched } from "../data/watched-file.ts";
+import { modeOf, writeWatched } from "../data/watched-file.ts";
 import { DECODE_OPTIONS, decoderOf } from "../kube/options.ts";
 import { atOf, tellRevisionAt } from "../past/points.ts";
-import { type Change, type ChangeJob, changeJobOf, endText, inputOf, runForChange } from "./watch-command.ts";
-import { closeInTime, type Follower, unchanged } from "./watch-follower.ts";
+import {
+  type Change,
+  type ChangeJob,
+  changeJobOf,
+  endText,
+  inputOf,
+  runForChange,
+  unchanged,
+} from "./watch-command.ts";
+
+/** These options are about single changes. */
+const STREAM_OPTIONS = ["from", "at", "cursor", "prev", "progress"];
 
 /** `kvcli watch KEY` or `--prefix P`: streams changes exactly once, in order, until Ctrl-C or a timeout. */
 export const watchCommand: Command = {
@@ -50,7 +63,13 @@ export const watchCommand: Command = {
       type: "string",
       describe: "keep this file equal to the key's last value, or to the prefix as a JSON object",
     },
-    exec: { type: "string", describe: "run this shell command for each change, and exit if it fails" },
+    nested: { type: "boolean", describe: "write the prefix as a tree, like the file that was applied" },
+    mode: { type: "string", describe: "the mode of the file, such as 640; by default 600 for a new one" },
+    ...FOLLOWER_OPTIONS,
+    exec: {
+      type: "string",
+      describe: "run this shell command for each change; if it fails, retry with --write, and exit without",
+    },
     debounce: {
       type: "string",
       describe: "run the command once for a burst of changes, after a pause of this length",
@@ -68,7 +87,10 @@ export const watchCommand: Command = {
       "$0 watch app/cfg --write /etc/app.cfg --exec 'systemctl reload app'",
       "write a configuration file now and after each change",
     ],
-    ["$0 watch --prefix app/ --write app.json --exec ./reload", "the same for all keys of a prefix, as JSON"],
+    [
+      "$0 watch --prefix app/ --write app.json --nested --exec ./reload",
+      "the same for all keys of a prefix, as JSON",
+    ],
     [
       `$0 watch app/cfg --now --exec '[ $KVD_EVENT = delete ] || ./deploy'`,
       "pass the value on stdin; KVD_EVENT is put or delete",
@@ -85,11 +107,16 @@ async function watch(run: Run): Promise<ExitCode> {
   const options = await watchOptionsOf(run);
   const quietMs = debounceOf(run.args);
   const job = await changeJobOf(run);
+  const keys = options.key ? { key: bytesOf(options.key) } : { prefix: bytesOf(options.prefix ?? "") };
   const until = (signal: AbortSignal): Promise<void> =>
     withPrefixClient(run, async (client) => {
       await tellRevisionAt(run, client, options);
       void warnOfFutureStart(run, client, { options, signal });
-      await follow(run, client, { options, signal }, { job, quietMs });
+      const release = job && keepSigtermFatal();
+      await (keepsState(run.args)
+        ? keepWritten(run, client, { keys, signal, job, quietMs })
+        : reportChanges(run, client, { options, signal, job, quietMs })
+      ).finally(release);
     });
   if (run.session !== undefined) {
     await until(run.session.interrupt);
@@ -117,9 +144,7 @@ async function watchOptionsOf(run: Run): Promise<WatchOptions> {
   const cursor = args.optionalText("cursor");
   if (cursor !== undefined && (from !== undefined || args.flag("now")))
     throw usageError("--cursor cannot be used with --from or --now");
-  const needless = ["from", "at", "cursor", "prev", "progress"].find((name) => args.has(name));
-  if (args.has("write") && key === undefined && needless !== undefined)
-    throw usageError(`--${needless} cannot be used with --write for a prefix, which keeps its current state`);
+  checkWriteOptions(args);
   return {
     ...(key === undefined ? {} : { key: keyOf(args, key) }),
     ...(prefix === undefined ? {} : { prefix: keyBoundOf(args, prefix) }),
@@ -130,6 +155,23 @@ async function watchOptionsOf(run: Run): Promise<WatchOptions> {
     progress: true,
     timeoutMs: timeoutOf(run),
   };
+}
+
+/** Whether the file follows the latest state, rather than each change. */
+function keepsState(args: Arguments): boolean {
+  return args.has("write") && !STREAM_OPTIONS.some((name) => args.has(name));
+}
+
+function checkWriteOptions(args: Arguments): void {
+  const stream = STREAM_OPTIONS.find((name) => args.has(name));
+  const [needless] = ["nested", "mode", "allow-stale", "allow-empty"].filter((name) => args.has(name));
+  if (!args.has("write") && needless !== undefined) throw usageError(`--${needless} requires --write`);
+  if (args.has("write") && args.has("prefix") && stream !== undefined)
+    throw usageError(`--${stream} cannot be used with --write for a prefix, which keeps its current state`);
+  if (args.has("nested") && !args.has("prefix")) throw usageError("--nested requires --prefix");
+  if (args.has("allow-stale") && stream !== undefined)
+    throw usageError(`--allow-stale and --${stream} are mutually exclusive`);
+  modeOf(args);
 }
 
 /** Warns when the watch loses its connection. Otherwise it would look as if the keys did not change. */
@@ -167,11 +209,10 @@ async function warnOfFutureStart(
   }
 }
 
-async function follow(
+async function reportChanges(
   run: Run,
   client: Client,
-  { options, signal }: Present,
-  { job, quietMs }: { readonly job: ChangeJob | undefined; readonly quietMs: number | undefined },
+  { options, signal, job, quietMs }: Present & Pick<Writing, "job" | "quietMs">,
 ): Promise<void> {
   const now = beginsNow(run.args);
   let isListing = now;
@@ -181,22 +222,9 @@ async function follow(
     warnOfOutage(run, error);
   };
   const watch = client.watch({ ...options, signal, now, onOutage });
-  const onReady = (): void => {
+  const reports = reportsOf(run, watch, signal, () => {
     isListing = false;
-  };
-  const follower = { watch, signal, job, quietMs, onReady };
-  const release = run.args.has("exec") ? keepSigtermFatal() : undefined;
-  try {
-    if (run.args.has("write") && options.prefix !== undefined)
-      await keepSnapshot(run, bytesOf(options.prefix), follower);
-    else await reportChanges(run, follower);
-  } finally {
-    release?.();
-  }
-}
-
-async function reportChanges(run: Run, { watch, signal, job, quietMs, onReady }: Follower): Promise<void> {
-  const reports = reportsOf(run, watch, signal, onReady);
+  });
   try {
     for await (const report of quietMs === undefined
       ? reports
@@ -262,6 +290,13 @@ async function* reportsOf(
   if (!signal.aborted && run.args.flag("once")) throw unchanged();
 }
 
+/** Closes the watch after the timeout. A watch that has not started by then fails with its own timeout error. */
+function closeInTime(watch: Watch | CurrentWatch, timeoutMs: number | undefined): Timer | undefined {
+  if (timeoutMs === undefined) return undefined;
+  const close = (): void => watch.close();
+  return new SystemTimers().after(timeoutMs, () => void watch.started.then(close, () => undefined));
+}
+
 /** Listed keys have no timestamp. They come in key order, so a watch cannot resume from their revisions. */
 function isListed(run: Run, event: WatchEvent): boolean {
   return event.kind !== "progress" && event.time === undefined && beginsNow(run.args);
@@ -286,7 +321,7 @@ function merged({ value, from, before }: Report, later: Report): Report {
 async function reportChange(run: Run, report: Report, signal: AbortSignal, job?: ChangeJob): Promise<void> {
   const { event, value, cursor } = report;
   const file = run.args.optionalPath("write");
-  if (file !== undefined && value !== undefined) await writeWatched(file, value);
+  if (file !== undefined && value !== undefined) await writeWatched(file, value, modeOf(run.args));
   const decoder = await decoderOf(run);
   if (decoder && event.kind !== "progress")
     printEvent(run, event, decoder.decodedChange(run, event, event.previous, cursor));

@@ -1,9 +1,11 @@
 import type { Client } from "../../../client/client.ts";
 import type { Revisions } from "../../../client/options.ts";
+import { belongsToKubernetes } from "../../../client/past/kubernetes-keys.ts";
 import { formatRevisions, parseRevisions } from "../../../client/past/revisions.ts";
 import type { Difference } from "../../../client/replies.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError, reasonOf, usageError } from "../../../core/base/program-error.ts";
+import { textBytes } from "../../../core/kv/key-text.ts";
 import { jsonBytes, showKey } from "../../../system/text/key-text.ts";
 import {
   type Applied,
@@ -19,9 +21,10 @@ import { print, printForPeople, printResult } from "../../shared/program/output.
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
+import { prefixOf } from "../data/prefix-client.ts";
 import { valueLines } from "../past/difference-lines.ts";
-import { confirmChange, restoreCommandLine } from "../past/restore-command.ts";
-import { prefixOf, sourceOf } from "./apply-source.ts";
+import { commandLine, confirmChange, keyWords } from "../past/restore-command.ts";
+import { isStored, sourceOf } from "./apply-source.ts";
 
 const ACTIONS = { created: "create", changed: "change", deleted: "delete" } as const;
 
@@ -35,13 +38,15 @@ interface Pin {
 export async function apply(run: Run): Promise<ExitCode> {
   const { args } = run;
   const pin = pinOf(args);
+  const at = revisionsOf(args);
   const source = await sourceOf(run);
   return withClient(run, async (client) => {
-    if (args.has("from-prefix")) await source.addStored(client);
+    if (isStored(args)) await source.addStored(client, at);
     if (source.values.size === 0 && !args.flag("allow-empty"))
       throw usageError("nothing was changed: the source has no keys; if that is right, add --allow-empty");
-    const prunes = args.flag("prune");
-    const plan = await withProgress(run, "compared", (onKey) => planOf(client, { source, prunes }, onKey));
+    const wanted = { source, prunes: args.flag("prune"), joinsLists: args.isNegated("split-lists") };
+    const plan = await withProgress(run, "compared", (onKey) => planOf(client, wanted, onKey));
+    if (!args.flag("force")) refuseKubernetesChanges(plan);
     // A pipeline that is run again after its success has nothing left to protect.
     const isDone = plan.changes.length === 0;
     if (pin !== undefined && !isDone) await checkPin(run, client, plan, pin);
@@ -56,15 +61,31 @@ export async function apply(run: Run): Promise<ExitCode> {
     if (args.flag("dry-run")) return EXIT_CODES.negative;
     await confirmChange(run, `apply these changes${misfit === undefined ? "" : " in several transactions"}?`);
     const tellStart = (before: Revisions): void => {
-      const undo = restoreCommandLine(run, { prefix: source.prefix }, before);
+      const undo = undoOf(run, plan, before, "--in-parts");
       print(run, { note: `kvcli: if this is interrupted, repeat it, or revert it with: ${undo}\n` });
     };
     const applied = await (misfit === undefined
       ? applyWhole(client, plan)
       : withProgress(run, "written", (onKey) => applyInParts(client, plan, tellStart, onKey))
     ).catch(explainUnknown);
-    return showApplied(run, plan, applied);
+    return showApplied(run, plan, applied, misfit === undefined);
   });
+}
+
+function revisionsOf(args: Arguments): Revisions | undefined {
+  const text = args.optionalText("rev");
+  const revisions = text === undefined ? undefined : parseRevisions(text);
+  if (text !== undefined && revisions === undefined) throw usageError(`--rev: '${text}' is not a revision`);
+  return revisions;
+}
+
+/** An unset variable turns `--prefix "$APP/"` into the prefix that has all of Kubernetes. */
+function refuseKubernetesChanges({ changes }: Plan): void {
+  const change = changes.find(({ key, before }) => before !== undefined && belongsToKubernetes(key));
+  if (change !== undefined)
+    throw usageError(
+      `nothing was changed: ${showKey(change.key)} belongs to Kubernetes; check the prefix, or add --force`,
+    );
 }
 
 function pinOf(args: Arguments): Pin | undefined {
@@ -116,10 +137,14 @@ async function showPlan(run: Run, plan: Plan, isAtomic: boolean): Promise<void> 
     printResult(run, changeResult(run, change));
     await run.terminal.flushed();
   }
-  const { changes, kept, source } = plan;
+  const { changes, kept, unchanged, source } = plan;
+  for (const [name] of source.roles.entries().filter(([, role]) => role === "hidden")) {
+    const key = textBytes(name);
+    const text = `skip ${showKey(key)}  (a hidden file or directory)\n`;
+    printResult(run, { kind: "apply-skip", json: jsonBytes("key", key), text, value: "" });
+  }
   const spared = plan.spared.length;
   const counts = countsOf(plan);
-  const unchanged = source.values.size - counts.create - counts.change;
   const revision = `${formatRevisions(plan.seen)}:${plan.digest}`;
   const isDry = run.args.flag("dry-run");
   const sums = `${counts.create} to create, ${counts.change} to change, ${counts.delete} to delete`;
@@ -145,9 +170,16 @@ function countsOf({ changes }: Plan): Record<(typeof ACTIONS)[Difference["kind"]
   return counts;
 }
 
-function changeResult({ args }: Run, change: Difference): Result {
+/** Values may be secrets, and some CI systems record a terminal. So by default they are shown only for a person to review. */
+function showsValues({ args, terminal }: Run): boolean {
+  const isReviewed = terminal.isOutputTty && !args.flag("yes") && !terminal.environment["CI"];
+  return !args.flag("keys-only") && (isReviewed || args.flag("show-values") || args.flag("full"));
+}
+
+function changeResult(run: Run, change: Difference): Result {
+  const { args } = run;
   const { kind, key, before, after } = change;
-  const hasValues = !args.flag("keys-only");
+  const hasValues = showsValues(run);
   return {
     kind: "apply-step",
     json: () => ({
@@ -161,14 +193,25 @@ function changeResult({ args }: Run, change: Difference): Result {
   };
 }
 
-async function showApplied(run: Run, plan: Plan, applied: Applied): Promise<ExitCode> {
-  const { before, written } = applied;
-  const { prefix } = plan.source;
-  const undo = restoreCommandLine(
+/** The command line that applies the prefix as it was at `before`. */
+function undoOf(run: Run, { source, stored }: Plan, before: Revisions, ...more: readonly string[]): string {
+  return commandLine(run, [
+    ...["apply", "--prefix", ...keyWords([source.prefix]), "--rev", formatRevisions(before), "--prune"],
+    ...more,
+    ...(stored.size === 0 ? ["--allow-empty"] : []),
+    ...(run.args.flag("force") ? ["--force"] : []),
+  ]);
+}
+
+async function showApplied(run: Run, plan: Plan, applied: Applied, isAtomic: boolean): Promise<ExitCode> {
+  const { before, after, written } = applied;
+  const undo = undoOf(
     run,
-    { prefix },
+    plan,
     before,
-    ...(written === undefined ? [] : ["--only", written]),
+    "--if-rev",
+    formatRevisions(after),
+    ...(isAtomic ? [] : ["--in-parts"]),
   );
   printResult(run, {
     kind: "apply",
@@ -176,8 +219,7 @@ async function showApplied(run: Run, plan: Plan, applied: Applied): Promise<Exit
     text: `applied${written === undefined ? "" : `  rev=${written}`}\n`,
     value: `${written ?? ""}\n`,
   });
-  const what = written === undefined ? "this, and all other changes of these keys since the plan" : "this";
-  print(run, { note: `kvcli: to undo ${what}: ${undo}\n` });
+  print(run, { note: `kvcli: to undo this: ${undo}\n` });
   const overtaken = await applied.overtaken().catch((cause: Error) => {
     const message = `the changes were applied, but the result was not verified: ${cause.message}; run the command again`;
     throw new ProgramError(message, { reason: "unknown", code: "unverified", cause });

@@ -1,7 +1,7 @@
 import { SystemTimers } from "../../../system/io/system-timers.ts";
 
 /** Maximum burst duration as a multiple of `quietMs`, so that continuous changes cannot delay output forever. */
-const QUIET_TIMES_MAX = 10;
+export const QUIET_TIMES_MAX = 10;
 
 /**
  * Merges items that follow each other within `quietMs`. The last burst is yielded even if the source fails.

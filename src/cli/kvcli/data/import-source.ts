@@ -31,15 +31,15 @@ export async function withEntries<T>(
   run: Run,
   check: (found: FoundEntry) => void,
   use: (entries: Entries) => Promise<T>,
-  shape: ReadOptions["shape"] = "flat",
+  tree?: ReadOptions["tree"],
 ): Promise<T> {
   const { args, terminal } = run;
   const file = args.optionalText("file") ?? "-";
   let count = 0;
   const isYaml = args.has("format") ? args.text("format") === "yaml" : /\.ya?ml$/i.test(file);
   const options: ReadOptions = {
-    format: shape === "tree" && isYaml ? "yaml" : importFormatOf(run),
-    shape,
+    format: tree && isYaml ? "yaml" : importFormatOf(run),
+    tree,
     isNamed: args.has("format"),
     hasHeader: !args.isNegated("header"),
     isTsv: /\.tsv$/i.test(file),

@@ -1,6 +1,7 @@
 import type { Client } from "../../../client/client.ts";
+import { refuseOpenPrefix } from "../../../client/live/tree-keys.ts";
 import { usageError } from "../../../core/base/program-error.ts";
-import type { Run } from "../../shared/program/command.ts";
+import type { Arguments, Run } from "../../shared/program/command.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { readOptionsOf } from "./data-options.ts";
@@ -18,4 +19,14 @@ export function withPrefixClient<T>(run: Run, use: (client: Client) => Promise<T
     const fix = text.endsWith("*") ? "omit the trailing * from the prefix" : "a prefix is not a pattern";
     throw usageError(`no key begins with '${text}': ${fix}; for a literal *, write \\x2a and add -k escaped`);
   });
+}
+
+/** The prefix of a configuration. */
+export function prefixOf(args: Arguments, name: string): Uint8Array {
+  if (!args.has(name)) throw usageError(`--${name} is missing: specify the keys, as in --${name} app/`);
+  const prefix = keyBoundOf(args, args.text(name));
+  if (prefix.length === 0) throw usageError(`--${name} is empty: specify a prefix, such as app/`);
+  if (args.text(name).endsWith("*")) throw usageError(`--${name}: omit the trailing * from the prefix`);
+  refuseOpenPrefix(prefix);
+  return prefix;
 }

@@ -19,19 +19,27 @@ export function restoreCommandLine(
   ...more: readonly string[]
 ): string {
   const { key, prefix, start, end } = keys;
-  // An argument with a leading dash would be parsed as an option, and a star as a pattern.
-  const shown = [key, prefix, start, end].flatMap((bytes) =>
-    bytes === undefined ? [] : showKey(bytesOf(bytes)).replace(/^-/, "\\x2d").replaceAll("*", "\\x2a"),
+  const words = keyWords(
+    [key, prefix, start, end].flatMap((bytes) => (bytes === undefined ? [] : [bytesOf(bytes)])),
   );
   return commandLine(run, [
     "restore",
     ...(key === undefined ? [prefix === undefined ? "--range" : "--prefix"] : []),
-    ...shown,
-    ...(shown.includes("") ? ["--all"] : []),
-    ...(shown.some((word) => word.includes("\\")) ? ["-k", "escaped"] : []),
+    ...words,
     ...(point instanceof Date ? ["--at", point.toISOString()] : ["--rev", formatRevisions(point)]),
     ...more,
   ]);
+}
+
+/** Keys as arguments, followed by the options that they need. */
+export function keyWords(keys: readonly Uint8Array[]): readonly string[] {
+  // An argument with a leading dash would be parsed as an option, and a star as a pattern.
+  const shown = keys.map((key) => showKey(key).replace(/^-/, "\\x2d").replaceAll("*", "\\x2a"));
+  return [
+    ...shown,
+    ...(shown.includes("") ? ["--all"] : []),
+    ...(shown.some((word) => word.includes("\\")) ? ["-k", "escaped"] : []),
+  ];
 }
 
 /** A kvcli command line that targets the same cluster as this run. */

@@ -27,6 +27,8 @@ const ENDINGS: Readonly<Record<Hint, string>> = {
   unchanged: ", or add --format json or jsonl to store it unchanged",
   etcdDump: ": add --format etcd",
   pair: ": add --format yaml for two, or --format json for one",
+  slash: ": add --format json for a path, or --format yaml for a name",
+  splitList: ": add --split-lists to keep that form, or --no-split-lists for one JSON value",
   lines: "; for an export, add --format jsonl",
   header: "; if it has only keys and values, add --no-header",
   literal: ", or add --literal to store it as dotenv reads it",

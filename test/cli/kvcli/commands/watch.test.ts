@@ -90,17 +90,19 @@ t.test("--write mirrors a value to a file from the start, and a delete keeps the
   writeFileSync(file, "old", { mode: 0o640 });
   symlinkSync("app.cfg", link);
   await kvcli("put", "file/cfg", "one");
-  const { terminal, status } = start([
-    ...["watch", "file/cfg", "--write", link, "--timeout", "20s"],
-    ...["--exec", `echo "$KVD_EVENT $(cat '${file}')"; test "$(cat '${file}')" != last`],
-  ]);
-  while (!terminal.stdout.includes("put one")) await new Promise(setImmediate);
-  await kvcli("put", "file/cfg", "two");
-  await kvcli("del", "file/cfg");
-  await kvcli("put", "file/cfg", "last");
-  t.equal(await status, 9);
-  t.equal(terminal.stdout, "put one\nput two\ndelete two\nput last\n");
-  t.equal(readFileSync(link, "utf8"), "last");
+  for (const [change, exitCode, printed] of [
+    [["put", "file/cfg", "two"], 0, "put one\nput two\n"],
+    [["del", "file/cfg"], 9, "put two\ndelete two\n"],
+  ] as const) {
+    const { terminal, status } = start([
+      ...["watch", "file/cfg", "--write", link, "--once"],
+      ...["--exec", `echo "$KVD_EVENT $(cat '${file}')"; test $KVD_EVENT = put`],
+    ]);
+    while (!terminal.stdout.includes("put")) await new Promise(setImmediate);
+    await kvcli(...change);
+    t.strictSame([await status, terminal.stdout], [exitCode, printed]);
+  }
+  t.equal(readFileSync(link, "utf8"), "two");
   t.equal(statSync(file).mode & 0o777, 0o640);
   t.equal(readlinkSync(link), "app.cfg");
   t.same(readdirSync(dir).sort(), ["app.cfg", "link.cfg"], "and nothing is left beside it");

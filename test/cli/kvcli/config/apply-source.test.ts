@@ -8,8 +8,8 @@ import { Arguments } from "../../../../src/cli/shared/program/command.ts";
 import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 import { tempDirectory } from "../../../framework/scope.ts";
 
-async function read(source: string, options: object = {}) {
-  const args = new Arguments({ prefix: "p/", source, ...options });
+async function read(source: string | string[], options: object = {}) {
+  const args = new Arguments({ prefix: "p/", source: [source].flat(), ...options });
   const { values } = await sourceOf({ args, terminal: new FakeTerminal(), argv: [] });
   return Object.fromEntries(
     [...values].map(([key, value]) => [key.slice(2), Buffer.from(value).toString("latin1")]),
@@ -43,14 +43,21 @@ base: &base {host: a, port: 1}
 db:
   <<: *base
   port: 2
-list: [1.10, no, "7", {a: null}]
+list: [1.10, no, "7", {a: null}, False, ~]
+flag: False
+nothing: ~
+word: "null"
+bytes: !!binary /w==
+edited: {!!merge <<: *base}
+labels: {app.io/role: x}
 empty: {}
 ---
 `;
   const expected = {
-    ...{ v: "1.10", on: "no", "007": "007", none: "", quoted: "a\tb", text: "one\npassword: *x\n" },
+    ...{ v: "1.10", on: "no", "007": "007", quoted: "a\tb", text: "one\npassword: *x\n" },
     ...{ "base/host": "a", "base/port": "1", "db/host": "a", "db/port": "2" },
-    ...{ list: '[1.10,"no","7",{"a":null}]', empty: "{}" },
+    ...{ list: '[1.10,"no","7",{"a":null},false,null]', "empty/": "", flag: "False", word: "null" },
+    ...{ bytes: "\xff", "edited/host": "a", "edited/port": "1", "labels/app.io~1role": "x" },
   };
   const windows = `\ufeff${text.replaceAll("\n", "\r\n")}`;
   for (const content of [text, windows, Buffer.from(windows, "utf16le")])
@@ -61,7 +68,7 @@ t.test("JSON is flattened, unless it is what kvd prints", async (t) => {
   const nested =
     '{"a":{"n":1.10,"big":12345678901234567890,"z":null},"items":[1, 2],"key":"k","value":"YQ=="}';
   t.strictSame(await readFile("c.json", nested), {
-    ...{ "a/n": "1.10", "a/big": "12345678901234567890", "a/z": "null" },
+    ...{ "a/n": "1.10", "a/big": "12345678901234567890" },
     ...{ items: "[1,2]", key: "k", value: "YQ==" },
   });
   t.strictSame(await readFile("c.json", '{"bin":{"value_b64":"/w=="}}'), { bin: "\xff" });
@@ -75,6 +82,13 @@ t.test("JSON is flattened, unless it is what kvd prints", async (t) => {
   const pair = '{"key":"k","value":"v"}';
   t.strictSame(await readFile("c.json", pair, { format: "json" }), { k: "v" });
   t.strictSame(await readFile("c.json", pair, { format: "yaml" }), { key: "k", value: "v" });
+  const commented = '{ // one\n"url": "a//b", /* two */ "list": [1,], }';
+  t.strictSame(await readFile("c.json", commented), { url: "a//b", list: "[1]" });
+  const written = { "db/host": "a", "routes/": "", "a~1b": "c" };
+  t.strictSame(await readFile("c.json", JSON.stringify(written)), written, "a file of watch --write");
+  t.strictSame(await readFile("c.json", '{"a/b":1}', { format: "json" }), { "a/b": "1" });
+  t.strictSame(await readFile("c.json", '{"a/b":1}', { format: "yaml" }), { "a~1b": "1" });
+  t.strictSame(await readFile("c.json", '{"/api":"a"}'), { "~1api": "a" });
   t.strictSame(await readFile(".env", "A=1\n"), { A: "1" });
 });
 
@@ -88,14 +102,19 @@ t.test("a file that is ambiguous or explosive is refused with its cause", async 
     ["c.json", '{"a":{"b":1,"b":2}}', /"b" is given twice/],
     [".env", "A=1\nA=2\n", /A is given twice/],
     ["c.csv", "key,value\na,1\na,2\n", /a is given twice/],
-    ["c.yaml", "a/b: 1\na:\n  b: 2\n", /a\/b is given twice, or two names flatten to it/],
+    ["c.json", '{"a/b":1}', /can be a path or one name/],
+    ["c.yaml", "a: !!omap [b: 1]", /a list of pairs/],
+    ["c.yaml", "a: !vault {b: 1}", /tag is not supported/],
+    ["c.yaml", 'a: "\\Us3cret12"', /^(?!.*s3c)line 1/],
+    ["c.csv", "key,value\ns3cret\n", /^(?!.*s3cret)line 2/],
+    ["c.properties", "a=\\\\u\nb=\\us3cret\n", /^(?!.*s3c)line 2/],
     ["c.yaml", `a0: &a0 []\n${levels.join("")}`, /aliases expand to too much data/],
     ["c.yaml", "a: &a\n  <<: *a\n", /an alias refers to itself/],
     ["c.yaml", "a: *secret\n", /alias has no anchor/],
     ["c.yaml", "a: &secret\n", /anchor has no value/],
-    ["c.yaml", "a: !vault x\n", /tags are not supported/],
+    ["c.yaml", "a: !vault x\n", /tag is not supported/],
     ["c.yaml", "a: {{ x }}\n", /put it in quotes/],
-    ["c.yaml", "a: 1\n---\nb: 2\n", /^line 2: a second document/],
+    ["c.yaml", "a: 1\n---\nb: 2\n", /^line 2: a second document.*apply its directory/],
     ["c.yaml", "a:\n\tb: 1\n", /^line 2: Tabs/],
     ["c.yaml", "password: >s3cret\n", /^(?!.*s3cret)line 1/],
     ["c.json", '{"header":{"revision":5}}', /an export from etcd/],
@@ -119,6 +138,34 @@ t.test("a directory has a key for each file that is not hidden, with its bytes",
   symlinkSync("d", join(directory, "e"));
   const below = (name: string) => ({ [`${name}/b.yaml`]: "\0\xff", [`${name}/empty`]: "" });
   t.strictSame(await read(directory), { a: "x\r\n", ...below("d"), ...below("e"), mounted: "m" });
+});
+
+t.test("a later source wins, and its null removes a setting", async (t) => {
+  const directory = saved({
+    "base.yaml": "db: {host: a, password: b}\ncache: {size: 1}\nlist: [1, 2]",
+    "prod.json": '{"db": {"password": null}, "cache": "off", "list": [3]}',
+    "files/db/ca": "x",
+    "empty.yaml": "",
+    "broken.yaml": "a: [",
+  });
+  const layers = (names: string, options?: object) =>
+    read(
+      names.split(" ").map((name) => join(directory, name)),
+      options,
+    );
+  t.strictSame(await layers("base.yaml prod.json files empty.yaml", { "split-lists": true }), {
+    ...{ "db/host": "a", "db/ca": "x", cache: "off", "list/0": "3" },
+  });
+  await t.rejects(layers("base.yaml empty.yaml", { prune: true }), /empty.yaml has no keys/);
+  await t.rejects(layers("base.yaml broken.yaml"), /broken.yaml: line 1/);
+});
+
+t.test("a link may leave the directory for what git tracks", async (t) => {
+  const cwd = saved({ "common/a": "1", "prod/b": "2" });
+  execFileSync("sh", ["-c", "git init -q && git add common && ln -s ../common prod/"], { cwd });
+  t.strictSame(await read(join(cwd, "prod")), { "common/a": "1", b: "2" });
+  writeFileSync(join(cwd, "common/deploy.key"), "x");
+  await t.rejects(read(join(cwd, "prod")), /deploy.key' .* git does not track/);
 });
 
 t.test("a link that leaves the directory, or anything but a file, is refused", async (t) => {

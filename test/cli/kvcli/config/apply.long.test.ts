@@ -1,4 +1,4 @@
-import { writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
@@ -24,15 +24,15 @@ const anyKeys = fc.dictionary(
 );
 let serial = 0;
 
-function fileOf(keys: Keys): string {
+function fileOf(keys: object): string {
   const path = join(directory, `${serial++}.json`);
   writeFileSync(path, JSON.stringify(keys));
   return path;
 }
 
-const apply = (prefix: string, keys: Keys, ...flags: string[]) =>
+const apply = (prefix: string, keys: object, ...flags: string[]) =>
   kvcli("apply", "--prefix", prefix, fileOf(keys), ...flags);
-const force = (prefix: string, keys: Keys, ...flags: string[]) =>
+const force = (prefix: string, keys: object, ...flags: string[]) =>
   apply(prefix, keys, "--prune", "--allow-empty", "--yes", ...flags);
 const many = (count: number, value: string): Keys =>
   Object.fromEntries(Array.from({ length: count }, (_, at) => [`k${at}`, value]));
@@ -155,7 +155,15 @@ t.test(
   async (t) => {
     await force("pin/", { a: "old", gone: "1" });
     const plan = async () => {
-      const { status, stdout } = await apply("pin/", { a: "new" }, "--prune", "--dry-run", "-o", "json");
+      const { status, stdout } = await apply(
+        "pin/",
+        { a: "new" },
+        "--prune",
+        "--dry-run",
+        "--show-values",
+        "-o",
+        "json",
+      );
       t.equal(status, 1);
       return stdout
         .trim()
@@ -235,7 +243,7 @@ t.test("a plan is one transaction up to the limit, and beyond it only if parts a
     t.same(await stored(prefix), before);
     const { status, stderr } = await force(prefix, keys, "--keys-only", "--in-parts");
     t.same([status, await stored(prefix)], [0, keys]);
-    await kvcli(...(undoOf(stderr) ?? []), "--yes");
+    t.match(await kvcli(...(undoOf(stderr) ?? []), "--yes"), { status: 0 });
     t.same(await stored(prefix), before, "the undo");
   }
 });
@@ -260,5 +268,104 @@ t.test("a result that cannot be verified is still shown as applied, with its und
     status: 4,
     stdout: /applied/,
     stderr: /to undo this.*were applied, but the result was not verified/s,
+  });
+});
+
+t.test("an undo is whole or a conflict, and revives no expiring key", async (t) => {
+  await force("undo/", { host: "old", password: "old" });
+  for (const key of ["undo/gone", "undo/session"]) await client.put(key, "1", { ttlMs: 600_000 });
+  const undo = undoOf((await force("undo/", { host: "new", password: "new" })).stderr) ?? [];
+  await client.delete("undo/gone");
+  await client.put("undo/password", "corrected");
+  t.match(await kvcli(...undo, "--yes"), {
+    status: 1,
+    stderr: /nothing was changed: undo\/password has changed/,
+  });
+  t.same(await stored("undo/"), { host: "new", password: "corrected", session: "1" });
+  t.match(await kvcli(...undo.slice(0, undo.indexOf("--if-rev")), "--yes"), { status: 0 });
+  t.same(await stored("undo/"), { host: "old", password: "old", session: "1" });
+});
+
+t.test("no plan leaves a prefix that a service cannot read", async (t) => {
+  const refusal = {
+    status: 2,
+    stderr: /services could not read tree\/, because a is both a key and a folder/,
+  };
+  t.match(await force("tree/", { a: "1", "a/b": "2" }), refusal);
+  await client.putAll([
+    ["tree/a", "1"],
+    ["tree/a/b", "2"],
+  ]);
+  t.match(await apply("tree/", { c: "1" }, "--yes"), refusal);
+  t.match(await apply("tree/", { a: { c: "3" } }, "--yes"), { status: 0 });
+  t.same(await stored("tree/"), { "a/b": "2", "a/c": "3" });
+  await client.put("tree/s/1", "", { ttlMs: 600_000 });
+  t.match(await force("tree/", { s: "x" }), { status: 2, stderr: /s is both/ });
+  await client.lock("tree/job");
+  t.match(await force("tree/", { job: "x" }), { status: 0 }, "a service does not see a lock");
+});
+
+t.test("the keys of a list's items are replaced by one value only on request", async (t) => {
+  await force("list/", { l: ["a", "b"] }, "--split-lists");
+  t.match(await force("list/", { l: ["a"] }), { status: 2, stderr: /list\/l has a key for each item/ });
+  await apply("list/", { l: ["c"] }, "--split-lists", "--yes");
+  t.same(await stored("list/"), { "l/0": "c" });
+  await force("list/", { l: ["a"] }, "--no-split-lists");
+  t.same(await stored("list/"), { l: '["a"]' });
+});
+
+t.test("a hidden file is named, and its key is spared", async (t) => {
+  const source = tempDirectory(t);
+  mkdirSync(join(source, "..data"));
+  for (const name of ["a", ".htpasswd"]) writeFileSync(join(source, name), "new");
+  await force("dot/", { ".htpasswd": "old", ".other": "old" });
+  const { stdout } = await kvcli("apply", "--prefix", "dot/", source, "--prune", "--yes");
+  t.same(stdout.match(/^skip \S+/gm), ["skip dot/.htpasswd"]);
+  t.same(await stored("dot/"), { ".htpasswd": "old", a: "new" });
+});
+
+t.test("Kubernetes objects change only by force", async (t) => {
+  await client.put("/registry/secrets/shop/db", "s");
+  t.match(await force("/", { a: "1" }), { status: 2, stderr: /belongs to Kubernetes/ });
+  t.match(await apply("/", { a: "1" }, "--yes"), { status: 0 });
+  t.match(await force("/", { a: "1" }, "--force"), { status: 0, stderr: /to undo this.*--force/ });
+});
+
+t.test("values are shown only for a review in a terminal, or on request", async (t) => {
+  await force("shown/", { a: "old-secret" });
+  for (const [isOutputTty, CI, flag, isShown] of [
+    [false, "", "--dry-run", false],
+    [false, "", "--output=json", false],
+    [false, "", "--show-values", true],
+    [true, "", "--dry-run", true],
+    [true, "", "--yes", false],
+    [true, "true", "--dry-run", false],
+  ] as const) {
+    const environment = { CI, KVD_ENDPOINTS: cluster.endpoints().join(), KVD_KEY_FILE: cluster.keyFile };
+    const terminal = Object.assign(new FakeTerminal(environment), { isOutputTty });
+    const words = [
+      "apply",
+      "--prefix",
+      "shown/",
+      fileOf({ a: "new-secret" }),
+      ...new Set(["--dry-run", flag]),
+    ];
+    const { stdout, stderr } = await runOn(terminal, KVCLI, words);
+    t.strictSame([/shown\/a/.test(stdout), /secret/.test(stdout + stderr)], [true, isShown], flag);
+  }
+});
+
+t.test("a plan in parts notices a change of a key that it left alone", async (t) => {
+  await force("parts/", { same: "1" });
+  t.teardown(restoreOverrides);
+  let hasRaced = false;
+  override(Client.prototype, "revisions", (revisions) => async (...args) => {
+    if (!hasRaced && (await client.getText("parts/k0")))
+      hasRaced = Boolean(await client.put("parts/same", "2"));
+    return revisions(...args);
+  });
+  t.match(await force("parts/", { ...many(1000, "1"), same: "1" }, "--in-parts"), {
+    status: 1,
+    stderr: /another client changed parts\/same/,
   });
 });

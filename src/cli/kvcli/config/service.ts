@@ -1,0 +1,101 @@
+import { once } from "node:events";
+import type { State } from "../../../client/watches/states.ts";
+import { usageError } from "../../../core/base/program-error.ts";
+import { runHeld } from "../../../system/processes/held-command.ts";
+import { EndSignals, onSignals, SERVICE_SIGNALS } from "../../../system/processes/signals.ts";
+import { parseDuration } from "../../../system/text/duration.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
+import { print } from "../../shared/program/output.ts";
+import { withClient } from "../../shared/session/session.ts";
+import { jobEnvironment, jobWordsOf, warnOfReplacedGuard } from "../commands/job-environment.ts";
+import { prefixOf } from "../data/prefix-client.ts";
+import { Follower, sleep } from "./follower.ts";
+import { variablesOf } from "./variables.ts";
+
+/** A command that has run this long had started well, so its failure is a new one. */
+const STABLE_MS = 10_000;
+
+type Variables = ReadonlyMap<string, string>;
+
+interface Service {
+  readonly words: readonly string[];
+  readonly inherited: Run["terminal"]["environment"];
+  readonly splayMs: number;
+  readonly interruption: EndSignals;
+}
+
+/** `kvcli run`: keeps a command running with the latest valid settings. */
+export async function runService(run: Run): Promise<ExitCode> {
+  const { args } = run;
+  if (run.session !== undefined)
+    throw usageError("a kvcli prompt or script cannot run a command: use your shell");
+  const prefix = prefixOf(args, "prefix");
+  const words = jobWordsOf(args);
+  if (words.length === 0)
+    throw usageError("specify a command after --, as in kvcli run --prefix app/ -- ./serve");
+  const splayMs = args.has("splay") ? parseDuration(args.text("splay"), "--splay") : 0;
+  const allowed = args.optionalText("allow-env")?.split(",") ?? [];
+  const read = ({ items }: State): Variables => {
+    if (items.size === 0 && !args.flag("allow-empty"))
+      throw new Error("check the prefix, or add --allow-empty");
+    return variablesOf(items.values(), prefix, allowed);
+  };
+  const inherited = await jobEnvironment(run);
+  const interruption = new EndSignals();
+  // A reload signal must not end kvcli while no command runs.
+  const stopIgnoring = onSignals(SERVICE_SIGNALS, () => undefined);
+  try {
+    const status = await withClient(run, async (client) => {
+      using follower = await Follower.start(run, client, {
+        keys: { prefix },
+        read,
+        signal: interruption.signal,
+      });
+      return follower && (await supervise(run, follower, { words, inherited, splayMs, interruption }));
+    });
+    return status ?? interruption.status ?? EXIT_CODES.done;
+  } finally {
+    interruption.release();
+    stopIgnoring();
+  }
+}
+
+/** Resolves to the command's exit code, or to undefined after a signal between two runs. */
+async function supervise(
+  run: Run,
+  follower: Follower<Variables>,
+  service: Service,
+): Promise<ExitCode | undefined> {
+  const { words, inherited, splayMs, interruption } = service;
+  const isOnce = run.args.flag("once");
+  while (!follower.hasEnded) {
+    const { value, revision, outdated } = follower;
+    const [restart, exited] = [new AbortController(), new AbortController()];
+    const ended = AbortSignal.any([exited.signal, interruption.signal]);
+    const restartWhenOutdated = async (): Promise<void> => {
+      await once(outdated, "abort", { signal: ended });
+      await sleep(Math.random() * splayMs, ended);
+      if (ended.aborted) return;
+      print(run, { note: "kvcli: the settings have changed; restarting the command\n" });
+      restart.abort();
+    };
+    if (isOnce) follower[Symbol.dispose]();
+    else restartWhenOutdated().catch(() => undefined);
+    const startMs = performance.now();
+    const { status } = await runHeld({
+      words,
+      environment: { ...inherited, ...Object.fromEntries(value), KVD_REVISION: revision?.toString() },
+      lost: restart.signal,
+      interruption,
+      leavesRunning: false,
+      onGuardReplaced: (signal) => warnOfReplacedGuard(run, signal),
+    }).finally(() => exited.abort());
+    if (isOnce || interruption.status !== undefined) return status;
+    if (restart.signal.aborted) continue;
+    if (status === 0) return status;
+    if (performance.now() - startMs > STABLE_MS) follower.forgetFailures();
+    await follower.retry(`the command exited with code ${status}`, outdated);
+  }
+  return undefined;
+}
