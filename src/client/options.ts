@@ -215,6 +215,8 @@ export interface WatchOptions extends IntervalOptions, AtOptions {
   readonly previous?: boolean;
   /** Adds progress events: one at the start, then one every few seconds while nothing changes. */
   readonly progress?: boolean;
+  /** Internal: a poll that is this late counts as an outage. Its retries get `timeoutMs`, which a slow link may need. */
+  readonly lateMs?: number;
   /** Internal: how long a node waits for a change before it reports progress. */
   readonly waitMs?: number;
   /** Timeout for the first response. After that, the watch retries indefinitely. */

@@ -111,6 +111,7 @@ const WATCH: Names<CurrentWatchOptions> = {
   previous: "flag",
   progress: "flag",
   waitMs: "timeout",
+  lateMs: "timeout",
   onOutage: "function",
 };
 const CHANGES: Names<ChangesOptions> = {

@@ -55,12 +55,17 @@ const NAMES: Names<LiveOptions<unknown>> = {
 /** A backlog is validated in slices of this length, so that timers run in between and locks are renewed. */
 const SLICE_MS = 10;
 
+/** Together with the wait of a poll, this bounds the time until an outage is noticed. */
+const LATE_MS = 5_000;
 /** A refused watch needs a new key or permission, which takes a while. */
 const REOPEN_MS = 1_000;
 
 /** Makes a value of a state, or throws if that is invalid. */
 export type StateReader<Value> = (state: State) => Value | Promise<Value>;
-export type FollowOptions = Omit<LiveOptions<unknown>, "schema">;
+export interface FollowOptions extends Omit<LiveOptions<unknown>, "schema"> {
+  /** Whether a write counts as a change even if the values stay the same. */
+  readonly wantsEveryChange?: boolean;
+}
 
 interface LiveSource {
   readonly watches: Watches;
@@ -184,6 +189,7 @@ export class Live<Value> implements AsyncIterable<Value> {
       signal: this.#signal,
       consistency,
       progress: true,
+      lateMs: LATE_MS,
       onOutage: (error) => this.#onOutage(error),
     });
   }
@@ -219,7 +225,7 @@ export class Live<Value> implements AsyncIterable<Value> {
     for await (const state of states) {
       if (!CurrentWatch.awaitsGroup(watch)) this.#outage = undefined;
       const startMs = clock.nowMs();
-      if (state.isNew) await this.#take(state);
+      if (state.isNew || (this.#options.wantsEveryChange && state.change?.time)) await this.#take(state);
       busyMs += clock.nowMs() - startMs;
       if (busyMs < SLICE_MS) continue;
       busyMs = 0;

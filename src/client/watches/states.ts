@@ -16,6 +16,7 @@ export interface State {
   readonly items: ReadonlyMap<string, Item>;
   /** A revision at which the state can be read. Undefined if the keys span groups, which have their own revisions. */
   readonly revision: number | undefined;
+  readonly cursor: string | undefined;
   /** The last change that led to it, if the watch has reported one. */
   readonly change: KeyChange | undefined;
   /** False if the watch has only confirmed the previous state. */
@@ -44,8 +45,9 @@ export class States {
       }
       for (const name of unlisted) this.#set(name, undefined);
       unlisted.clear();
-      const next = offsetOf(watch.cursor ?? "")?.from;
-      const state = { items: this.#items, revision: next && next - 1, change, isNew: this.#isNew };
+      const { cursor } = watch;
+      const next = offsetOf(cursor ?? "")?.from;
+      const state = { items: this.#items, revision: next && next - 1, cursor, change, isNew: this.#isNew };
       [this.#isNew, change] = [false, undefined];
       yield state;
     }

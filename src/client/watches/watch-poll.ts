@@ -27,6 +27,7 @@ export interface WatchPlan extends KeyInterval {
   readonly consistency: Consistency;
   /** Timeout for the first response. After that, the watch retries indefinitely. */
   readonly timeoutMs: number;
+  readonly lateMs?: WatchOptions["lateMs"];
   /** Whether the iteration retries after `started` has rejected with this error. */
   readonly retriesStart?: (error: unknown) => error is KvdError;
   readonly onOutage?: WatchOptions["onOutage"];

@@ -12,8 +12,6 @@ import { type Cursor, cursorAt, hasOneRevision, type Offset } from "./watch-posi
 
 /** A reader learns of an outage's end from the next event. A poll without any wait would be answered even without a leader. */
 const OUTAGE_WAIT_MS = 1_000;
-/** A poll that is this late counts as an outage. Its retries get the whole timeout, which a slow link may need. */
-const LATE_MS = 5_000;
 
 /** Undefined once the watch has ended. */
 type Page = readonly WatchEvent[] | undefined;
@@ -165,8 +163,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
   #nextPage(): Promise<Page> {
     // Lets the first page be garbage-collected.
     this.#first = Promise.resolve([]);
-    const { waitMs, timeoutMs, onOutage } = this.#plan;
-    let times: PollTimes = { waitMs, timeoutMs: onOutage ? Math.min(timeoutMs, LATE_MS) : timeoutMs };
+    const { waitMs, timeoutMs, lateMs = timeoutMs, onOutage } = this.#plan;
+    let times: PollTimes = { waitMs, timeoutMs: lateMs };
     const read = async (): Promise<Page> =>
       this.#hasEnded() ? undefined : await (this.#spread?.next(times) ?? this.#ask(times));
     return this.#unlessEnded(

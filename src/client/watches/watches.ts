@@ -54,6 +54,7 @@ export class Watches {
       progress: options.progress ?? false,
       waitMs: options.waitMs ?? WAIT_MS,
       timeoutMs: options.timeoutMs ?? this.#caller.timeoutMs,
+      lateMs: options.lateMs,
       consistency,
       onOutage: options.onOutage,
       isResumed: start.isChosen !== true,

@@ -32,9 +32,9 @@ const OWNER_BYTES = 1024;
 const CHANGED = "the prefix has changed since the plan; run the command again to see a new one";
 
 export interface Applied {
-  /** The states on either side of the changes. */
   readonly before: Revisions;
-  readonly after: Revisions;
+  /** The state after the changes. Undefined if other clients' changes may lie between the two. */
+  readonly after: Revisions | undefined;
   readonly written: string | undefined;
   /** Finds the keys that another client changed meanwhile, and that therefore differ from the source. */
   overtaken(): Promise<readonly Uint8Array[]>;
@@ -91,9 +91,22 @@ export async function applyInParts(
     }),
   );
   for await (const _ of job.apply(steps)) onWritten();
-  const after = await client.revisions({ prefix });
+  const after = await ownEnd(client, plan, job.seen).catch(() => undefined);
   const overtaken = async () => (await planOf(client, plan)).changes.map(({ key }) => key);
   return { before: job.seen, after, written: job.written, overtaken };
+}
+
+/** The present state, if only the plan's keys and those of leases have changed since `from`. */
+async function ownEnd(
+  client: Client,
+  { source, changes }: Plan,
+  from: Revisions,
+): Promise<Revisions | undefined> {
+  const own = new Set(changes.map(({ key }) => keyText(key)));
+  const diff = await client.diff({ prefix: source.prefix, from, keysOnly: true });
+  for await (const { key, before, after } of diff)
+    if (!own.has(keyText(key)) && (after ?? before)?.leaseId === 0) return undefined;
+  return diff.to;
 }
 
 /** Rejects with `condition_failed` if a key without a lease or a TTL differs from what it was at `from`. */

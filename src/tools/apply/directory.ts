@@ -36,7 +36,7 @@ export function readDirectory(directory: string, add: (name: string, value?: Uin
       tracked ??= trackedPaths(root);
       if (!tracked.has(target))
         throw refusal(
-          "is a link that leaves the directory or leads to a hidden file, and git does not track its target: replace it with a copy",
+          "is a link that leads to a hidden file, or leaves the directory for a file that git does not track: replace it with a copy",
         );
     }
     const found = statSync(target);
@@ -71,7 +71,7 @@ export function readDirectory(directory: string, add: (name: string, value?: Uin
   visitOrExplain(root, "");
 }
 
-/** The files of the directory's repository, and the directories that have them. Empty without one. */
+/** The visible files of the directory's repository, and the directories that have them. Empty without one. */
 function trackedPaths(cwd: string): ReadonlySet<string> {
   const { stdout } = spawnSync("git", ["ls-files", "-z", ":/"], {
     cwd,
@@ -79,7 +79,7 @@ function trackedPaths(cwd: string): ReadonlySet<string> {
     maxBuffer: 2 ** 30,
   });
   const paths = new Set<string>();
-  for (const file of stdout?.split("\0") ?? [])
+  for (const file of stdout?.split("\0").filter((name) => !/(?:^|\/)\.(?!\.\/)/.test(name)) ?? [])
     for (let path = file; !/^[./]*$/.test(path); path = dirname(path)) paths.add(resolve(cwd, path));
   return paths;
 }

@@ -67,12 +67,10 @@ export function entriesOfDocument(
 /** Whether the names are whole keys. They are in a file of `watch --write`, whose values are all text or bytes. */
 function isFlat({ members }: JsonObject, { isNamed }: RecordSource): boolean {
   const values = Array.from(members.values(), ({ value }) => encodedIn(value) ?? value);
-  const names = [...members.keys()];
-  if (values.some(({ kind }) => kind !== "scalar") || names.some((name) => name.startsWith("/")))
-    return false;
-  if (values.every((value) => value.kind === "scalar" && value.text.startsWith('"'))) return true;
-  const name = names.find((one) => one.includes("/"));
-  if (name === undefined || isNamed) return name !== undefined;
+  if (values.some(({ kind }) => kind !== "scalar")) return false;
+  const isText = values.every((value) => value.kind === "scalar" && value.text.startsWith('"'));
+  const name = members.keys().find((one) => (isText ? one.startsWith("/") : one.includes("/")));
+  if (name === undefined || isNamed) return isText || name !== undefined;
   throw hinted("slash", usageError(`${JSON.stringify(name)} can be a path or one name`));
 }
 

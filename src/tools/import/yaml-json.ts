@@ -13,6 +13,7 @@ import {
   parseAllDocuments,
   type Scalar,
   visit,
+  type YAMLError,
   type YAMLMap,
 } from "yaml";
 import { assert } from "../../core/base/assert.ts";
@@ -25,7 +26,10 @@ const CHARACTERS_MAX = 4 * 1024 * 1024;
 /** A few lines of aliases can stand for billions of values. Each value counts with its length, and with `NODE_WEIGHT`. */
 const EXPANDED_WEIGHT_MAX = 16 * CHARACTERS_MAX;
 const NODE_WEIGHT = 32;
-const TAG_WARNINGS = ["TAG_RESOLVE_FAILED", "BAD_COLLECTION_TYPE"];
+/** With a tag such as `!vault`, the text is not the value. */
+const TAG_CODES = ["TAG_RESOLVE_FAILED", "BAD_COLLECTION_TYPE"];
+/** These messages quote the input, which may be a secret. */
+const QUOTING_CODES = ["BAD_DIRECTIVE", "BAD_DQ_ESCAPE", "BAD_SCALAR_START", "UNEXPECTED_TOKEN"];
 const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 
 /** Null stands for an omitted key or value. */
@@ -43,17 +47,11 @@ export function jsonOfYaml(text: string, splitsLists: boolean): Json {
   // The parser's own duplicate key check takes quadratic time.
   const options = { merge: true, lineCounter: lines, prettyErrors: false, uniqueKeys: false };
   const documents = parseAllDocuments(text, options);
-  const [error] = documents.flatMap(({ errors }) => errors);
-  if (error !== undefined)
-    throw refusal(
-      error.pos[0],
-      // After a colon or a backslash, the parser quotes the input, which may be a secret.
-      `${error.message.split(/: | \\/)[0]}; check the indentation and quotes of this line and its neighbors`,
-    );
-  // With a tag such as `!vault`, the text is not the value.
-  const tag = documents.flatMap(({ warnings }) => warnings).find(({ code }) => TAG_WARNINGS.includes(code));
-  if (tag !== undefined)
-    throw refusal(tag.pos[0], "this tag is not supported: if the ! is text, put the value in quotes");
+  const [error] = documents.flatMap(({ errors, warnings }) => [
+    ...errors,
+    ...warnings.filter(({ code }) => TAG_CODES.includes(code)),
+  ]);
+  if (error !== undefined) throw refusal(error.pos[0], reasonOf(error));
   const [first, second] = documents.filter(({ contents }) => !isOmitted(contents));
   if (second !== undefined)
     throw refusal(
@@ -65,6 +63,12 @@ export function jsonOfYaml(text: string, splitsLists: boolean): Json {
   const json = parseJson(Buffer.from(converter?.jsonOf(first?.contents ?? null, 0, false) ?? "{}"));
   assert(typeof json !== "string", "the converter writes valid JSON");
   return json;
+}
+
+function reasonOf({ code, message }: YAMLError): string {
+  if (TAG_CODES.includes(code)) return "this tag is not supported: if the ! is text, put the value in quotes";
+  const problem = QUOTING_CODES.includes(code) ? "Unexpected text or escape" : message;
+  return `${problem}; check the indentation and quotes of this line and its neighbors`;
 }
 
 function isOmitted(node: Part): boolean {

@@ -57,7 +57,6 @@ t.test("a file reads the same however it was saved", async (t) => {
     ["json", '{"header":"top","kvs":"2"}', ["header=top", "kvs=2"]],
     ["json", '{"host":"db","key":"abc"}', ["host=db", "key=abc"]],
     ["consul", CONSUL, ["a=1"]],
-    ["json", '{"a":"1","b":null}', ["a=1"]],
     ["consul", '[{"Key":"a","Value":"MQ==","ModifyIndex":4},{"Key":"b/","Value":null}]', ["a=1", "b/="]],
     ["etcd", ETCD, ["a=1"]],
     ["etcd", '{"header":{"revision":4}}', []],
@@ -286,4 +285,9 @@ empty`;
     'quoted=="x" # y',
     "empty=",
   ]);
+});
+
+t.test("a null in a map gets no key, as in apply", async (t) => {
+  t.strictSame(await read("json", '{"a":"1","b":null}'), ["a=1"]);
+  t.match(warnings, [/"b" is null/]);
 });

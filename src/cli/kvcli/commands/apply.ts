@@ -40,7 +40,7 @@ export const applyCommand: Command = {
     force: { type: "boolean", describe: "also change Kubernetes objects" },
     "show-values": { type: "boolean", describe: "show values in the plan, also outside a terminal" },
     "keys-only": { type: "boolean", describe: "omit values from the plan, also in a terminal" },
-    full: { type: "boolean", describe: "also show long and binary values in full" },
+    full: { type: "boolean", describe: "where values are shown, include long and binary ones in full" },
     yes: { type: "boolean", alias: "y", describe: "apply without confirmation" },
   },
   examples: [

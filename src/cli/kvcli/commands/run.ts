@@ -10,7 +10,7 @@ export const runCommand: Command = {
   describe: "run a command with the settings of a prefix as environment variables",
   details:
     "The key db/host becomes DB_HOST. The command is restarted when the settings change, and after a delay if it fails. " +
-    "kvcli exits with the command's exit code if that is 0, after a signal, or with --once.",
+    "kvcli exits with the command's exit code if that is 0, after a signal, or with --once. --timeout limits only the wait for the first settings.",
   positionals: { command: { type: "string", array: true, describe: "the command to run, after --" } },
   options: {
     ...KEY_OPTIONS,

@@ -33,7 +33,12 @@ export async function sourceOf(run: Run): Promise<Source> {
       }),
     );
   // A step that failed to write its file must not prune that file's settings.
-  const empty = paths.find((_, at) => layers[at]?.values.size === 0 && layers[at].roles.size === 0);
+  const empty =
+    paths[
+      layers.findIndex(
+        ({ values, roles }) => values.size === 0 && roles.values().every((role) => role === "hidden"),
+      )
+    ];
   if (empty !== undefined && paths.length > 1 && args.flag("prune") && !args.flag("allow-empty"))
     throw usageError(
       `nothing was changed: ${printable(empty)} has no keys; if that is right, add --allow-empty`,

@@ -62,7 +62,9 @@ export async function apply(run: Run): Promise<ExitCode> {
     await confirmChange(run, `apply these changes${misfit === undefined ? "" : " in several transactions"}?`);
     const tellStart = (before: Revisions): void => {
       const undo = undoOf(run, plan, before, "--in-parts");
-      print(run, { note: `kvcli: if this is interrupted, repeat it, or revert it with: ${undo}\n` });
+      print(run, {
+        note: `kvcli: if this is interrupted, repeat it, or revert all changes since the plan with: ${undo}\n`,
+      });
     };
     const applied = await (misfit === undefined
       ? applyWhole(client, plan)
@@ -173,7 +175,7 @@ function countsOf({ changes }: Plan): Record<(typeof ACTIONS)[Difference["kind"]
 /** Values may be secrets, and some CI systems record a terminal. So by default they are shown only for a person to review. */
 function showsValues({ args, terminal }: Run): boolean {
   const isReviewed = terminal.isOutputTty && !args.flag("yes") && !terminal.environment["CI"];
-  return !args.flag("keys-only") && (isReviewed || args.flag("show-values") || args.flag("full"));
+  return !args.flag("keys-only") && (isReviewed || args.flag("show-values"));
 }
 
 function changeResult(run: Run, change: Difference): Result {
@@ -205,14 +207,9 @@ function undoOf(run: Run, { source, stored }: Plan, before: Revisions, ...more: 
 
 async function showApplied(run: Run, plan: Plan, applied: Applied, isAtomic: boolean): Promise<ExitCode> {
   const { before, after, written } = applied;
-  const undo = undoOf(
-    run,
-    plan,
-    before,
-    "--if-rev",
-    formatRevisions(after),
-    ...(isAtomic ? [] : ["--in-parts"]),
-  );
+  // A pin that cannot hold turns the undo into a conflict, so that it does not revert another client's write unseen.
+  const pin = formatRevisions(after ?? before);
+  const undo = undoOf(run, plan, before, "--if-rev", pin, ...(isAtomic ? [] : ["--in-parts"]));
   printResult(run, {
     kind: "apply",
     json: { ...countsOf(plan), written: written ?? null, undo },

@@ -60,6 +60,8 @@ export class Follower<Value> implements Disposable {
       );
     const options = {
       ...keys,
+      // Users put the same value again to force a reload.
+      wantsEveryChange: "key" in keys,
       signal,
       onError,
       allowStale: run.args.flag("allow-stale"),
@@ -73,8 +75,9 @@ export class Follower<Value> implements Disposable {
         if (!(error instanceof KvdError) || run.args.flag("once") || timeLimitOf(run) !== undefined)
           throw error;
         if (!error.failure.retryable && !hasCode(error, "bad_value")) throw error;
-        if (told !== error.failure.code) warn(run, `${error.message}; still trying`);
-        told = error.failure.code;
+        const problem = hasCode(error, "bad_value") ? `${error.cause}` : "outage";
+        if (told !== problem) warn(run, `${error.message}; still trying`);
+        told = problem;
       }
       await sleep(START_RETRY_MS, signal);
     }

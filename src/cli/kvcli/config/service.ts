@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import type { State } from "../../../client/watches/states.ts";
-import { usageError } from "../../../core/base/program-error.ts";
+import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { pause } from "../../../system/io/system-timers.ts";
 import { runHeld } from "../../../system/processes/held-command.ts";
 import { EndSignals, onSignals, SERVICE_SIGNALS } from "../../../system/processes/signals.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
@@ -10,7 +11,7 @@ import { print } from "../../shared/program/output.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { jobEnvironment, jobWordsOf, warnOfReplacedGuard } from "../commands/job-environment.ts";
 import { prefixOf } from "../data/prefix-client.ts";
-import { Follower, sleep } from "./follower.ts";
+import { Follower } from "./follower.ts";
 import { variablesOf } from "./variables.ts";
 
 /** A command that has run this long had started well, so its failure is a new one. */
@@ -67,35 +68,52 @@ async function supervise(
   follower: Follower<Variables>,
   service: Service,
 ): Promise<ExitCode | undefined> {
-  const { words, inherited, splayMs, interruption } = service;
   const isOnce = run.args.flag("once");
-  while (!follower.hasEnded) {
-    const { value, revision, outdated } = follower;
-    const [restart, exited] = [new AbortController(), new AbortController()];
-    const ended = AbortSignal.any([exited.signal, interruption.signal]);
-    const restartWhenOutdated = async (): Promise<void> => {
-      await once(outdated, "abort", { signal: ended });
-      await sleep(Math.random() * splayMs, ended);
-      if (ended.aborted) return;
-      print(run, { note: "kvcli: the settings have changed; restarting the command\n" });
-      restart.abort();
-    };
-    if (isOnce) follower[Symbol.dispose]();
-    else restartWhenOutdated().catch(() => undefined);
+  for (let isFirst = true; !follower.hasEnded; isFirst = false) {
+    const { outdated } = follower;
     const startMs = performance.now();
-    const { status } = await runHeld({
-      words,
-      environment: { ...inherited, ...Object.fromEntries(value), KVD_REVISION: revision?.toString() },
-      lost: restart.signal,
-      interruption,
-      leavesRunning: false,
-      onGuardReplaced: (signal) => warnOfReplacedGuard(run, signal),
-    }).finally(() => exited.abort());
-    if (isOnce || interruption.status !== undefined) return status;
-    if (restart.signal.aborted) continue;
-    if (status === 0) return status;
+    // A program that was there may be missing for a moment, as during a deployment.
+    const end = await runUntilOutdated(run, follower, service).catch((error: unknown) => {
+      if (isFirst || !(error instanceof ProgramError)) throw error;
+      return error;
+    });
+    if (end === undefined) continue;
+    if (typeof end === "number" && (end === 0 || isOnce || service.interruption.status !== undefined))
+      return end;
     if (performance.now() - startMs > STABLE_MS) follower.forgetFailures();
-    await follower.retry(`the command exited with code ${status}`, outdated);
+    await follower.retry(
+      typeof end === "number" ? `the command exited with code ${end}` : end.message,
+      outdated,
+    );
   }
   return undefined;
+}
+
+/** Resolves to the command's exit code, or to undefined if it was stopped for a restart. */
+async function runUntilOutdated(
+  run: Run,
+  follower: Follower<Variables>,
+  service: Service,
+): Promise<ExitCode | undefined> {
+  const { words, inherited, splayMs, interruption } = service;
+  const { value, revision, outdated } = follower;
+  const [restart, exited] = [new AbortController(), new AbortController()];
+  const ended = AbortSignal.any([exited.signal, interruption.signal]);
+  const restartWhenOutdated = async (): Promise<void> => {
+    await once(outdated, "abort", { signal: ended });
+    await pause(Math.random() * splayMs, ended);
+    print(run, { note: "kvcli: the settings have changed; restarting the command\n" });
+    restart.abort();
+  };
+  if (run.args.flag("once")) follower[Symbol.dispose]();
+  else restartWhenOutdated().catch(() => undefined);
+  const { status } = await runHeld({
+    words,
+    environment: { ...inherited, ...Object.fromEntries(value), KVD_REVISION: revision?.toString() },
+    lost: restart.signal,
+    interruption,
+    leavesRunning: false,
+    onGuardReplaced: (signal) => warnOfReplacedGuard(run, signal),
+  }).finally(() => exited.abort());
+  return restart.signal.aborted && interruption.status === undefined ? undefined : status;
 }

@@ -1,7 +1,7 @@
 // `kvcli watch --write FILE` replaces the file, and runs the command, for the first state and for the latest after each change.
 
 import { once } from "node:events";
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import type { Client } from "../../../client/client.ts";
 import type { StateReader } from "../../../client/live/live.ts";
 import { nameOf, treeOf } from "../../../client/live/tree-keys.ts";
@@ -23,7 +23,8 @@ import {
   unchanged,
 } from "../commands/watch-command.ts";
 import { QUIET_TIMES_MAX } from "../data/bursts.ts";
-import { changeResult, changeWords } from "../data/change-lines.ts";
+import { changeFields, changeResult, changeWords } from "../data/change-lines.ts";
+import { jsonRecord } from "../data/record-text.ts";
 import { modeOf, writeWatched } from "../data/watched-file.ts";
 import { type Followed, Follower, sleep } from "./follower.ts";
 
@@ -125,7 +126,7 @@ async function deliver(
 /** The file keeps the last value of a deleted key. */
 function keyReader(run: Run, key: Uint8Array): StateReader<Pending> {
   let last: Uint8Array | undefined;
-  return ({ items, revision = 0, change: reported }) => {
+  return ({ items, revision = 0, cursor, change: reported }) => {
     const [item] = items.values();
     const content = item?.value ?? last;
     last = content;
@@ -142,15 +143,22 @@ function keyReader(run: Run, key: Uint8Array): StateReader<Pending> {
     return () => ({
       content,
       input: inputOf({ ...change, endsRevision: true }),
-      result: { ...changeResult(run, change), text: `${changeWords(change).join("  ")}\n` },
+      result: {
+        ...changeResult(run, change),
+        json: () => ({
+          ...changeFields(change, { previous: undefined, cursor }, jsonRecord),
+          ends_revision: true,
+        }),
+        text: `${changeWords(change).join("  ")}\n`,
+      },
     });
   };
 }
 
 function prefixReader({ args }: Run, prefix: Uint8Array): StateReader<Pending> {
-  const file = statSync(args.optionalPath("write") ?? "", { throwIfNoEntry: false });
+  const file = args.optionalPath("write") ?? "";
   let mayBeMisspelled =
-    !args.flag("allow-empty") && file?.isFile() === true && file.size > EMPTY_OBJECT.length;
+    !args.flag("allow-empty") && existsSync(file) && statSync(file).size > EMPTY_OBJECT.length;
   const jsonOf = ({ value }: Item): unknown => utf8Text(value) ?? jsonBytes("value", value);
   const lines = new WeakMap<Item, string>();
   const lineOf = (item: Item): string =>

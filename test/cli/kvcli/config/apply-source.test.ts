@@ -88,7 +88,6 @@ t.test("JSON is flattened, unless it is what kvd prints", async (t) => {
   t.strictSame(await readFile("c.json", JSON.stringify(written)), written, "a file of watch --write");
   t.strictSame(await readFile("c.json", '{"a/b":1}', { format: "json" }), { "a/b": "1" });
   t.strictSame(await readFile("c.json", '{"a/b":1}', { format: "yaml" }), { "a~1b": "1" });
-  t.strictSame(await readFile("c.json", '{"/api":"a"}'), { "~1api": "a" });
   t.strictSame(await readFile(".env", "A=1\n"), { A: "1" });
 });
 
@@ -103,6 +102,8 @@ t.test("a file that is ambiguous or explosive is refused with its cause", async 
     [".env", "A=1\nA=2\n", /A is given twice/],
     ["c.csv", "key,value\na,1\na,2\n", /a is given twice/],
     ["c.json", '{"a/b":1}', /can be a path or one name/],
+    ["c.json", '{"/api":"a"}', /can be a path or one name/],
+    ["c.yaml", "password: !s3cret!\n", /^(?!.*s3cret)line 1/],
     ["c.yaml", "a: !!omap [b: 1]", /a list of pairs/],
     ["c.yaml", "a: !vault {b: 1}", /tag is not supported/],
     ["c.yaml", 'a: "\\Us3cret12"', /^(?!.*s3c)line 1/],
@@ -146,6 +147,7 @@ t.test("a later source wins, and its null removes a setting", async (t) => {
     "prod.json": '{"db": {"password": null}, "cache": "off", "list": [3]}',
     "files/db/ca": "x",
     "empty.yaml": "",
+    "generated/.gitkeep": "",
     "broken.yaml": "a: [",
   });
   const layers = (names: string, options?: object) =>
@@ -157,15 +159,18 @@ t.test("a later source wins, and its null removes a setting", async (t) => {
     ...{ "db/host": "a", "db/ca": "x", cache: "off", "list/0": "3" },
   });
   await t.rejects(layers("base.yaml empty.yaml", { prune: true }), /empty.yaml has no keys/);
+  await t.rejects(layers("base.yaml generated", { prune: true }), /generated has no keys/);
   await t.rejects(layers("base.yaml broken.yaml"), /broken.yaml: line 1/);
 });
 
 t.test("a link may leave the directory for what git tracks", async (t) => {
-  const cwd = saved({ "common/a": "1", "prod/b": "2" });
-  execFileSync("sh", ["-c", "git init -q && git add common && ln -s ../common prod/"], { cwd });
+  const cwd = saved({ "common/a": "1", "prod/b": "2", ".npmrc": "" });
+  execFileSync("sh", ["-c", "git init -q && git add common .npmrc && ln -s ../common prod/"], { cwd });
   t.strictSame(await read(join(cwd, "prod")), { "common/a": "1", b: "2" });
+  symlinkSync("../.npmrc", join(cwd, "prod/z"));
+  await t.rejects(read(join(cwd, "prod")), /z' is a link that/);
   writeFileSync(join(cwd, "common/deploy.key"), "x");
-  await t.rejects(read(join(cwd, "prod")), /deploy.key' .* git does not track/);
+  await t.rejects(read(join(cwd, "prod")), /deploy.key' is a link that/);
 });
 
 t.test("a link that leaves the directory, or anything but a file, is refused", async (t) => {

@@ -355,17 +355,18 @@ t.test("values are shown only for a review in a terminal, or on request", async 
   }
 });
 
-t.test("a plan in parts notices a change of a key that it left alone", async (t) => {
+t.test("a plan in parts notices a change of a key that it left alone, and so does its undo", async (t) => {
   await force("parts/", { same: "1" });
   t.teardown(restoreOverrides);
-  let hasRaced = false;
-  override(Client.prototype, "revisions", (revisions) => async (...args) => {
-    if (!hasRaced && (await client.getText("parts/k0")))
-      hasRaced = Boolean(await client.put("parts/same", "2"));
-    return revisions(...args);
-  });
-  t.match(await force("parts/", { ...many(1000, "1"), same: "1" }, "--in-parts"), {
-    status: 1,
-    stderr: /another client changed parts\/same/,
-  });
+  override(
+    Client.prototype,
+    "diff",
+    (diff) =>
+      (...args) =>
+        client.put("parts/same", "2").then(() => diff(...args)),
+  );
+  const { status, stderr } = await force("parts/", { ...many(1000, "1"), same: "1" }, "--in-parts");
+  t.match({ status, stderr }, { status: 1, stderr: /another client changed parts\/same/ });
+  restoreOverrides();
+  t.match(await kvcli(...(undoOf(stderr) ?? []), "--yes"), { status: 1, stderr: /nothing was changed/ });
 });

@@ -107,6 +107,28 @@ t.test("run ends with a command that succeeds, and with any under --once", async
   t.equal(await start(t, "run --prefix jbo/ --once --allow-empty -- true").status, 0);
 });
 
+t.test("run outlasts a missing program, except at the start", async (t) => {
+  await client.put("gone/a", "1");
+  t.equal(await start(t, "run --prefix gone/ -- ./gone").status, 9);
+  writeFileSync(path("gone"), '#!/bin/sh\necho "$A" >>gone.seen; exec sleep 300', { mode: 0o755 });
+  const run = start(t, "run --prefix gone/ -- ./gone");
+  await untilHas("gone.seen", /1/);
+  renameSync(path("gone"), path("away"));
+  await client.put("gone/a", "2");
+  await run.says(/ENOENT; trying again/);
+  renameSync(path("away"), path("gone"));
+  await untilHas("gone.seen", /2/);
+});
+
+t.test("a put of the same value repeats the reload of a key", async (t) => {
+  await client.put("again", "1");
+  const watch = start(t, "watch again --write again --once -o json");
+  await watch.says(/"version":1/);
+  await client.put("again", "1");
+  t.equal(await watch.status, 0);
+  t.match(watch.log(), /"version":2.*"cursor".*"ends_revision":true/);
+});
+
 t.test("a key rotation only delays the updates, and restarts nothing by itself", async (t) => {
   await client.putAll([
     ["rot/a", "1"],
