@@ -198,10 +198,12 @@ function contextOf(input: Input, request: Request, scope: RequestScope): Context
   reply.raw.once("close", () => {
     requester.isOver = true;
     gone.abort();
+    // Before 26.9, Node can lose a removal that the option `signal` asks for.
+    scope.stopping.removeEventListener("abort", end);
   });
   const timing: RequestOptions = { ...common, signal: gone.signal };
   if (scope.stopping.aborted) end();
-  scope.stopping.addEventListener("abort", end, { signal: gone.signal });
+  scope.stopping.addEventListener("abort", end);
   principal.whenRevoked(end, gone.signal);
   return {
     client: scope.client,

@@ -134,6 +134,8 @@ async function open(setup: GatewayProcessSetup): Promise<void> {
   }
   report();
   paceCollections();
+  // A small buffer keeps its whole block of the pool alive, and each connection holds some. Node's default is 64 KiB.
+  Buffer.poolSize = 8 * 1024;
 }
 
 function surplusAlarm(shares: ConnectionShares): GatewayContext["onSurplus"] {

@@ -85,6 +85,8 @@ export function openHttp2(socket: Socket, timers: Timers, onOpen: (connection: D
   const cancel = (): void => {
     answer.cancel();
     limit.cancel();
+    // The listener would keep the frames alive, and with them a whole block of Node's buffer pool.
+    socket.off("close", cancel);
   };
   socket.once("close", cancel);
   // Go's client sends no request until it has the server's settings.
