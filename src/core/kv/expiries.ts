@@ -13,8 +13,8 @@ export type Due =
 interface HeldLease {
   readonly lease: Lease;
   readonly grantRevision?: number;
-  /** Attached keys, as strings. */
-  readonly keys: Set<string>;
+  /** Attached keys, as strings. Made for the first one, because an empty set is larger than the rest of a lease. */
+  keys: Set<string> | undefined;
   /** The lease's keys when it began to expire. No key is added later, but some may have been detached. */
   ending: Heap<string> | undefined;
   /** The last predicate that all of the lease's keys satisfied. */
@@ -75,7 +75,7 @@ export class Expiries {
   set(text: string, expiry: Expiry | undefined): void {
     const before = this.#keys.get(text);
     if (before === undefined && expiry === undefined) return;
-    if (before?.kind === "lease") this.#leases.get(before.leaseId)?.keys.delete(text);
+    if (before?.kind === "lease") this.#leases.get(before.leaseId)?.keys?.delete(text);
     this.#changedKeys.add(text);
     if (expiry === undefined) {
       this.#keys.delete(text);
@@ -85,6 +85,7 @@ export class Expiries {
     if (expiry.kind === "ttl") return this.#expect({ kind: "key", atMs: expiry.expiresMs, text });
     const held = this.#leases.get(expiry.leaseId);
     assert(held !== undefined, "I25: a lease exists as long as it has keys");
+    held.keys ??= new Set();
     held.keys.add(text);
     if (held.passed?.(textBytes(text)) === false) held.passed = undefined;
   }
@@ -112,7 +113,7 @@ export class Expiries {
     const held = this.#leases.get(id);
     this.#leases.set(id, {
       lease,
-      keys: held?.keys ?? new Set(),
+      keys: held?.keys,
       ending: undefined,
       passed: held?.passed,
       grantRevision: grantRevision ?? held?.grantRevision ?? 0,
@@ -145,7 +146,7 @@ export class Expiries {
 
   /** The number of keys attached to a lease. */
   keysHeld(id: number): number {
-    return this.#leases.get(id)?.keys.size ?? 0;
+    return this.#leases.get(id)?.keys?.size ?? 0;
   }
 
   /** Their total length. */
@@ -159,7 +160,7 @@ export class Expiries {
   holdsOnly(id: number, test: KeyTest): boolean {
     const held = this.#leases.get(id);
     if (held === undefined || held.passed === test) return true;
-    for (const text of held.keys) if (!test(textBytes(text))) return false;
+    for (const text of held.keys ?? []) if (!test(textBytes(text))) return false;
     held.passed = test;
     return true;
   }
@@ -174,7 +175,7 @@ export class Expiries {
   /** The lowest remaining key of an expiring lease. The caller removes it before asking for the next. */
   nextEnding(id: number): Uint8Array | undefined {
     const held = this.#leases.get(id);
-    if (held === undefined) return undefined;
+    if (held?.keys === undefined) return undefined;
     held.ending ??= heapOf(held.keys);
     for (let text = held.ending.first; text !== undefined; text = held.ending.first) {
       if (held.keys.has(text)) return textBytes(text);
@@ -229,7 +230,7 @@ export class Expiries {
   /** Whether a lease holds a key whose text starts with `prefix`. */
   hasLeasedKey(prefix: string): boolean {
     for (const { keys } of this.#leases.values())
-      for (const text of keys) if (text.startsWith(prefix)) return true;
+      for (const text of keys ?? []) if (text.startsWith(prefix)) return true;
     return false;
   }
 
