@@ -24,6 +24,8 @@ const LINE_LENGTH_MAX = 10_000_000;
 /** The limits for formats that are read into memory whole: all except JSON lines. A field takes far more memory than text. */
 const DOCUMENT_BYTES_MAX = 64 * 1024 * 1024;
 const DOCUMENT_FIELDS_MAX = 4_000_000;
+/** A tree has far fewer keys than that, so it is refused before it is parsed. */
+const TREE_FIELDS_MAX = 1_000_000;
 /** What the bytes of a CRLF in ASCII become if they are appended to UTF-16. Unicode has no such character. */
 const APPENDED_LINE_END = "\u0a0d";
 
@@ -50,7 +52,7 @@ export async function entriesIn(read: Rereadable, options: ReadOptions): Promise
   let isFormatInDoubt = !isNamed;
   try {
     const whole =
-      format === "jsonl" ? undefined : await wholeEntries(await textOf(read(), format), format, options);
+      format === "jsonl" ? undefined : await wholeEntries(await textOf(read(), options), format, options);
     const entries: Entries = () => whole ?? lineEntries(read(), options);
     await validate(entries, isNamed, (found) => {
       isFormatInDoubt = false;
@@ -105,7 +107,7 @@ async function* lineEntries(
   }
 }
 
-async function textOf(pieces: AsyncIterable<Uint8Array>, format: ReadOptions["format"]): Promise<string> {
+async function textOf(pieces: AsyncIterable<Uint8Array>, { format, tree }: ReadOptions): Promise<string> {
   const bytes = await joinedUpTo(pieces, DOCUMENT_BYTES_MAX, () => tooLarge(`${DOCUMENT_BYTES_MAX} bytes`));
   const text = decodedText(bytes);
   if (text === undefined && format === "properties")
@@ -117,8 +119,9 @@ async function textOf(pieces: AsyncIterable<Uint8Array>, format: ReadOptions["fo
   if (bytes[0] === 0xff && text.includes(APPENDED_LINE_END))
     throw usageError("the input is UTF-16 with lines in another encoding appended: save all of it as UTF-8");
   const separators = format === "csv" ? /[,;|\t\n]|\r\n?/g : /[,\n]|\r\n?/g;
+  const fieldsMax = tree ? TREE_FIELDS_MAX : DOCUMENT_FIELDS_MAX;
   for (let count = 1; separators.test(text); count++)
-    if (count > DOCUMENT_FIELDS_MAX) throw tooLarge(`${DOCUMENT_FIELDS_MAX} fields`);
+    if (count > fieldsMax) throw tooLarge(`${fieldsMax} fields`);
   // A quoted field keeps its line endings.
   return format === "csv" ? text : text.replaceAll(/\r\n?/g, "\n");
 }

@@ -2,15 +2,18 @@
 // into 1.1, and `007` into 7.
 import {
   type Alias,
+  Composer,
+  type CST,
   type Document,
   isAlias,
   isMap,
   isPair,
   isScalar,
   isSeq,
+  Lexer,
   LineCounter,
   type Node,
-  parseAllDocuments,
+  Parser,
   type Scalar,
   visit,
   type YAMLError,
@@ -21,8 +24,9 @@ import { usageError } from "../../core/base/program-error.ts";
 import { DEPTH_MAX } from "../../core/kv/arguments/json-grammar.ts";
 import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
 
-/** The parser needs about 150 times the size of its input. */
 const CHARACTERS_MAX = 4 * 1024 * 1024;
+/** The parser needs up to 300 bytes for each token. A line such as `  name: value` has eight. */
+const TOKENS_MAX = 1_000_000;
 /** A few lines of aliases can stand for billions of values. Each value counts with its length, and with `NODE_WEIGHT`. */
 const EXPANDED_WEIGHT_MAX = 16 * CHARACTERS_MAX;
 const NODE_WEIGHT = 32;
@@ -45,8 +49,8 @@ export function jsonOfYaml(text: string, splitsLists: boolean): Json {
   const refusal = (offset: number, reason: string): Error =>
     usageError(`line ${lines.linePos(offset).line}: ${reason}`);
   // The parser's own duplicate key check takes quadratic time.
-  const options = { merge: true, lineCounter: lines, prettyErrors: false, uniqueKeys: false };
-  const documents = parseAllDocuments(text, options);
+  const composer = new Composer({ merge: true, uniqueKeys: false });
+  const documents = [...composer.compose(syntaxOf(text, lines, refusal))];
   const [error] = documents.flatMap(({ errors, warnings }) => [
     ...errors,
     ...warnings.filter(({ code }) => TAG_CODES.includes(code)),
@@ -63,6 +67,29 @@ export function jsonOfYaml(text: string, splitsLists: boolean): Json {
   const json = parseJson(Buffer.from(converter?.jsonOf(first?.contents ?? null, 0, false) ?? "{}"));
   assert(typeof json !== "string", "the converter writes valid JSON");
   return json;
+}
+
+/** Checks the limits as it reads, because the parser itself would run out of memory or stack. */
+function* syntaxOf(
+  text: string,
+  lines: LineCounter,
+  refusal: (offset: number, reason: string) => Error,
+): Generator<CST.Token> {
+  const parser = new Parser(lines.addNewLine);
+  lines.addNewLine(0);
+  let count = 0;
+  for (const token of new Lexer().lex(text)) {
+    yield* parser.next(token);
+    if (++count > TOKENS_MAX)
+      throw refusal(
+        parser.offset,
+        `the input exceeds ${TOKENS_MAX} tokens, the limit for YAML: convert it to JSON`,
+      );
+    // The stack also has the document and a scalar.
+    if (parser.stack.length > DEPTH_MAX + 2)
+      throw refusal(parser.offset, `the nesting exceeds ${DEPTH_MAX} levels`);
+  }
+  yield* parser.end();
 }
 
 function reasonOf({ code, message }: YAMLError): string {

@@ -111,6 +111,13 @@ t.test("a file that is ambiguous or explosive is refused with its cause", async 
     ["c.properties", "a=\\\\u\nb=\\us3cret\n", /^(?!.*s3c)line 2/],
     ["c.yaml", `a0: &a0 []\n${levels.join("")}`, /aliases expand to too much data/],
     ["c.yaml", "a: &a\n  <<: *a\n", /an alias refers to itself/],
+    ["c.yaml", `a: ${"[".repeat(1e6)}`, /^line 1: the nesting exceeds 128 levels$/],
+    [
+      "c.yaml",
+      Array.from({ length: 2500 }, (_, at) => `${" ".repeat(at)}a:\n`).join(""),
+      /^line 1\d\d: the nesting/,
+    ],
+    ["c.json", `{${'"a":1,'.repeat(1e6 + 1)}`, /exceeds 1000000 fields/],
     ["c.yaml", "a: *secret\n", /alias has no anchor/],
     ["c.yaml", "a: &secret\n", /anchor has no value/],
     ["c.yaml", "a: !vault x\n", /tag is not supported/],
