@@ -472,7 +472,9 @@ export class Links implements LinkHandler {
     if (old?.kind !== "principal" || read?.kind !== "principal") return false;
     if (read.id !== old.id || equalBytes(read.secret, old.secret)) return false;
     this.#credentials = read;
-    for (const node of this.#directory.nodes()) node.refusals = 0;
+    // The refusals concerned the old key, and must not explain a later outage.
+    this.lastRefusal = undefined;
+    for (const node of this.#directory.nodes()) [node.refusals, node.obstacle] = [0, undefined];
     for (const [link, node] of [...this.#byLink]) this.#close(node, link, 0);
     return true;
   }

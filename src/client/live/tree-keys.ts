@@ -56,30 +56,33 @@ export function pathOf(name: string): readonly string[] {
   return name.includes("~") ? name.split("/").map(unescaped) : name.split("/");
 }
 
-/** The base64 text of `{"value_b64": ...}`, which stands for a value that is not UTF-8. */
+/** The base64 text of `{"value_b64": "..."}`, which stands for a value that is not UTF-8. */
 export function encodedIn(json: Json): Json | undefined {
-  return json.kind === "object" && json.members.size === 1 ? json.members.get("value_b64")?.value : undefined;
+  const value =
+    json.kind === "object" && json.members.size === 1 ? json.members.get("value_b64")?.value : undefined;
+  return value?.kind === "scalar" ? value : undefined;
 }
 
-/** Flattens the setting whose key is `name`. A list is one value, unless `splitsLists`. Returns whether it has a key. */
-export function* leavesOf(name: string, json: Json, splitsLists: boolean): Generator<Leaf, boolean> {
-  if (json.kind === "object" && !encodedIn(json)) {
-    let hasKey = false;
-    for (const [member, { value }] of json.members)
-      hasKey = (yield* leavesOf(`${name}/${segmentOf(member)}`, value, splitsLists)) || hasKey;
-    if (!hasKey) yield { kind: "emptyMap", name: `${name}/` };
-    return true;
+/** Flattens the setting whose key is `name`. A list is one value, unless `splitsLists`. */
+export function* leavesOf(name: string, json: Json, splitsLists: boolean): Generator<Leaf> {
+  if (isNull(json)) return yield { kind: "cleared", name };
+  if (json.kind === "scalar" || (json.kind === "array" ? !splitsLists : encodedIn(json)))
+    return yield { kind: "value", name, json };
+  if (json.kind === "array") yield { kind: "cleared", name };
+  const members =
+    json.kind === "array"
+      ? json.items.entries().map(([index, item]) => [`${index}`, item] as const)
+      : json.members.entries().map(([member, { value }]) => [segmentOf(member), value] as const);
+  let isEmpty = true;
+  for (const [segment, value] of members) {
+    isEmpty &&= isNull(value);
+    yield* leavesOf(`${name}/${segment}`, value, splitsLists);
   }
-  const items = json.kind === "array" && splitsLists ? json.items : undefined;
-  if (items === undefined && !(json.kind === "scalar" && json.text === "null")) {
-    yield { kind: "value", name, json };
-    return true;
-  }
-  yield { kind: "cleared", name };
-  let hasKey = false;
-  for (const [index, item] of items?.entries() ?? [])
-    hasKey = (yield* leavesOf(`${name}/${index}`, item, splitsLists)) || hasKey;
-  return hasKey;
+  if (isEmpty) yield { kind: "emptyMap", name: `${name}/` };
+}
+
+function isNull(json: Json): boolean {
+  return json.kind === "scalar" && json.text === "null";
 }
 
 /** Nests the values of a prefix. Throws `bad_request` for a key that has no place in a tree. */

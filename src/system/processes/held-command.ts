@@ -25,6 +25,8 @@ export interface HeldCommand {
   /** Guaranteed remaining lock time, in ms. Absent if the command runs without a lock. */
   readonly heldForMs?: () => number;
   readonly interruption: EndSignals;
+  /** The signals to pass on that do not end the command; by default `SERVICE_SIGNALS`. */
+  readonly serviceSignals?: readonly NodeJS.Signals[];
   /** Whether the command's children may keep running without the lock after it exits normally. */
   readonly leavesRunning: boolean;
   readonly onGuardReplaced: (signal: NodeJS.Signals) => void;
@@ -71,7 +73,7 @@ async function runGuarded(command: HeldCommand, guard: SupervisedGuard): Promise
     );
     // These signals go only to the command, because they would kill its workers.
     const stopForwarding = onSignals(
-      SERVICE_SIGNALS,
+      command.serviceSignals ?? SERVICE_SIGNALS,
       (name) => child.pid !== undefined && signalPid(child.pid, name),
     );
     const status = await ended(child, command.words[0] ?? "").finally(stopForwarding);

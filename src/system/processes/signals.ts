@@ -59,7 +59,11 @@ export class EndSignals {
     this.#over.abort();
     for (const listen of this.#listeners) listen(name);
   };
-  readonly release = onSignals(END_SIGNALS, this.#onSignal);
+  readonly release: () => void;
+
+  constructor(names = END_SIGNALS) {
+    this.release = onSignals(names, this.#onSignal);
+  }
 
   /** Aborted by the first signal. */
   get signal(): AbortSignal {

@@ -69,7 +69,7 @@ function isFlat({ members }: JsonObject, { isNamed }: RecordSource): boolean {
   const values = Array.from(members.values(), ({ value }) => encodedIn(value) ?? value);
   if (values.some(({ kind }) => kind !== "scalar")) return false;
   const isText = values.every((value) => value.kind === "scalar" && value.text.startsWith('"'));
-  const name = members.keys().find((one) => (isText ? one.startsWith("/") : one.includes("/")));
+  const name = members.keys().find((one) => (isText ? /^\/|:\/\//.test(one) : one.includes("/")));
   if (name === undefined || isNamed) return isText || name !== undefined;
   throw hinted("slash", usageError(`${JSON.stringify(name)} can be a path or one name`));
 }

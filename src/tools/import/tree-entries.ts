@@ -34,6 +34,6 @@ function entryOf(leaf: Leaf, where: string): FoundEntry {
   if (leaf.kind !== "value") return { ...entryOfFields({ key, value: "" }, where), role: leaf.kind };
   const encoded = encodedIn(leaf.json);
   const stored = encoded ? { value_b64: storedValueOf(encoded) } : { value: storedValueOf(leaf.json) };
-  const found = entryOfFields({ key, ...stored }, where);
+  const found = entryOfFields({ key, ...stored }, encoded ? JSON.stringify(key) : where);
   return leaf.json.kind === "array" ? { ...found, role: "list" } : found;
 }

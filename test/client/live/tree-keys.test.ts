@@ -54,7 +54,7 @@ function served(value: unknown, splitsLists: boolean): unknown {
   const members = Object.entries(value)
     .map(([name, member]) => [name, served(member, splitsLists)])
     .filter(([, member]) => member !== undefined);
-  return Array.isArray(value) && members.length === 0 ? undefined : Object.fromEntries(members);
+  return Object.fromEntries(members);
 }
 
 t.test("names and the segments of keys correspond one to one", (t) =>

@@ -3,7 +3,7 @@ import type { State } from "../../../client/watches/states.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { runHeld } from "../../../system/processes/held-command.ts";
-import { EndSignals, onSignals, SERVICE_SIGNALS } from "../../../system/processes/signals.ts";
+import { EndSignals, onSignals } from "../../../system/processes/signals.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
@@ -16,6 +16,10 @@ import { variablesOf } from "./variables.ts";
 
 /** A command that has run this long had started well, so its failure is a new one. */
 const STABLE_MS = 10_000;
+
+const RELOAD_SIGNALS = ["SIGHUP", "SIGUSR1", "SIGUSR2"] as const;
+/** SIGHUP is a reload, unless the command exits this soon after it, as when its terminal is closed. */
+const HANGUP_MS = 5_000;
 
 type Variables = ReadonlyMap<string, string>;
 
@@ -43,9 +47,9 @@ export async function runService(run: Run): Promise<ExitCode> {
     return variablesOf(items.values(), prefix, allowed);
   };
   const inherited = await jobEnvironment(run);
-  const interruption = new EndSignals();
+  const interruption = new EndSignals(["SIGINT", "SIGTERM"]);
   // A reload signal must not end kvcli while no command runs.
-  const stopIgnoring = onSignals(SERVICE_SIGNALS, () => undefined);
+  const stopIgnoring = onSignals(RELOAD_SIGNALS, () => undefined);
   try {
     const status = await withClient(run, async (client) => {
       using follower = await Follower.start(run, client, {
@@ -68,7 +72,6 @@ async function supervise(
   follower: Follower<Variables>,
   service: Service,
 ): Promise<ExitCode | undefined> {
-  const isOnce = run.args.flag("once");
   for (let isFirst = true; !follower.hasEnded; isFirst = false) {
     const { outdated } = follower;
     const startMs = performance.now();
@@ -78,23 +81,22 @@ async function supervise(
       return error;
     });
     if (end === undefined) continue;
-    if (typeof end === "number" && (end === 0 || isOnce || service.interruption.status !== undefined))
-      return end;
+    if ("isFinal" in end && end.isFinal) return end.status;
     if (performance.now() - startMs > STABLE_MS) follower.forgetFailures();
     await follower.retry(
-      typeof end === "number" ? `the command exited with code ${end}` : end.message,
+      "isFinal" in end ? `the command exited with code ${end.status}` : end.message,
       outdated,
     );
   }
   return undefined;
 }
 
-/** Resolves to the command's exit code, or to undefined if it was stopped for a restart. */
+/** Resolves to undefined if the command was stopped for a restart. */
 async function runUntilOutdated(
   run: Run,
   follower: Follower<Variables>,
   service: Service,
-): Promise<ExitCode | undefined> {
+): Promise<{ readonly status: ExitCode; readonly isFinal: boolean } | undefined> {
   const { words, inherited, splayMs, interruption } = service;
   const { value, revision, outdated } = follower;
   const [restart, exited] = [new AbortController(), new AbortController()];
@@ -107,13 +109,26 @@ async function runUntilOutdated(
   };
   if (run.args.flag("once")) follower[Symbol.dispose]();
   else restartWhenOutdated().catch(() => undefined);
+  let hangupMs = Number.NEGATIVE_INFINITY;
+  const stopNoting = onSignals(["SIGHUP"], () => {
+    hangupMs = performance.now();
+  });
   const { status } = await runHeld({
     words,
     environment: { ...inherited, ...Object.fromEntries(value), KVD_REVISION: revision?.toString() },
     lost: restart.signal,
     interruption,
+    serviceSignals: RELOAD_SIGNALS,
     leavesRunning: false,
     onGuardReplaced: (signal) => warnOfReplacedGuard(run, signal),
-  }).finally(() => exited.abort());
-  return restart.signal.aborted && interruption.status === undefined ? undefined : status;
+  }).finally(() => {
+    exited.abort();
+    stopNoting();
+  });
+  if (interruption.status !== undefined) return { status, isFinal: true };
+  if (restart.signal.aborted) return undefined;
+  return {
+    status,
+    isFinal: status === 0 || run.args.flag("once") || performance.now() - hangupMs < HANGUP_MS,
+  };
 }

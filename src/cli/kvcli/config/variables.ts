@@ -1,7 +1,7 @@
 import { isEmptyMap, nameOf, pathOf } from "../../../client/live/tree-keys.ts";
 import type { Item } from "../../../client/watches/states.ts";
 import { utf8Text } from "../../../core/base/text/utf8.ts";
-import { printable } from "../../../system/text/key-text.ts";
+import { printable, showKey } from "../../../system/text/key-text.ts";
 
 /** Linux refuses to start a program with a longer variable. Its usual limit for all of them and the arguments is 2 MiB. */
 const VARIABLE_BYTES_MAX = 128 * 1024 - 1;
@@ -42,7 +42,7 @@ export function variablesOf(
     const refusal = (reason: string): Error => new Error(`${printable(name)} ${reason}`);
     const other = settings.get(variable);
     if (other !== undefined) throw refusal(`and ${printable(other)} would both be ${variable}: rename one`);
-    if (variable === "") throw new Error("the prefix itself is a key, which has no name: delete it");
+    if (variable === "") throw new Error(`the key ${showKey(key)} has no name below the prefix: delete it`);
     if (PROTECTED.test(variable) && !allowed.includes(variable))
       throw refusal(
         `would set ${variable}, which controls how programs run: rename it, or add --allow-env ${variable}`,

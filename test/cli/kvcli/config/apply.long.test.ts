@@ -310,6 +310,8 @@ t.test("the keys of a list's items are replaced by one value only on request", a
   t.match(await force("list/", { l: ["a"] }), { status: 2, stderr: /list\/l has a key for each item/ });
   await apply("list/", { l: ["c"] }, "--split-lists", "--yes");
   t.same(await stored("list/"), { "l/0": "c" });
+  await apply("list/", { l: [] }, "--split-lists", "--yes");
+  t.same(await stored("list/"), { "l/": "" });
   await force("list/", { l: ["a"] }, "--no-split-lists");
   t.same(await stored("list/"), { l: '["a"]' });
 });

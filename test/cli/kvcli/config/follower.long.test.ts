@@ -107,6 +107,19 @@ t.test("run ends with a command that succeeds, and with any under --once", async
   t.equal(await start(t, "run --prefix jbo/ --once --allow-empty -- true").status, 0);
 });
 
+t.test("SIGHUP is a reload for a command that survives it, and ends run otherwise", async (t) => {
+  await client.put("hup/a", "1");
+  const script = `[ $A = 2 ] || trap 'echo reload >>hup.seen' HUP; echo $A >>hup.seen; while :; do sleep 0.05; done`;
+  const run = start(t, "run --prefix hup/ -- sh -c", script);
+  await untilHas("hup.seen", /1/);
+  run.child.kill("SIGHUP");
+  await untilHas("hup.seen", /reload/);
+  await client.put("hup/a", "2");
+  await untilHas("hup.seen", /2/);
+  run.child.kill("SIGHUP");
+  t.equal(await run.status, 129);
+});
+
 t.test("run outlasts a missing program, except at the start", async (t) => {
   await client.put("gone/a", "1");
   t.equal(await start(t, "run --prefix gone/ -- ./gone").status, 9);
@@ -148,6 +161,10 @@ t.test("a key rotation only delays the updates, and restarts nothing by itself",
   }
   await untilHas("rot.seen", /^1$/m);
   t.equal(read("rot.seen"), "1x\n1\n");
+  for (const { id } of cluster.list()) cluster.pause(id);
+  await run.says(/(changes are delayed.*){3}/s);
+  for (const { id } of cluster.list()) cluster.resume(id);
+  t.notMatch(run.log().split("changes are delayed").at(-1), /rotated/, "an outage is not blamed on the key");
 });
 
 t.test("without a quorum, a follower waits, unless it may start with a stale state", async (t) => {
