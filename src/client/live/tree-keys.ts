@@ -60,7 +60,7 @@ export function pathOf(name: string): readonly string[] {
 export function encodedIn(json: Json): Json | undefined {
   const value =
     json.kind === "object" && json.members.size === 1 ? json.members.get("value_b64")?.value : undefined;
-  return value?.kind === "scalar" ? value : undefined;
+  return value?.kind === "scalar" && value.text.startsWith('"') ? value : undefined;
 }
 
 /** Flattens the setting whose key is `name`. A list is one value, unless `splitsLists`. */

@@ -207,16 +207,16 @@ function undoOf(run: Run, { source, stored }: Plan, before: Revisions, ...more: 
 
 async function showApplied(run: Run, plan: Plan, applied: Applied, isAtomic: boolean): Promise<ExitCode> {
   const { before, after, written } = applied;
-  // A pin that cannot hold turns the undo into a conflict, so that it does not revert another client's write unseen.
-  const pin = formatRevisions(after ?? before);
-  const undo = undoOf(run, plan, before, "--if-rev", pin, ...(isAtomic ? [] : ["--in-parts"]));
+  const pin = after === undefined ? [] : ["--if-rev", formatRevisions(after)];
+  const undo = undoOf(run, plan, before, ...pin, ...(isAtomic ? [] : ["--in-parts"]));
   printResult(run, {
     kind: "apply",
-    json: { ...countsOf(plan), written: written ?? null, undo },
+    json: { ...countsOf(plan), written: written ?? null, undo: after === undefined ? null : undo },
     text: `applied${written === undefined ? "" : `  rev=${written}`}\n`,
     value: `${written ?? ""}\n`,
   });
-  print(run, { note: `kvcli: to undo this: ${undo}\n` });
+  const what = after === undefined ? "this together with other clients' changes since the plan" : "this";
+  print(run, { note: `kvcli: to undo ${what}: ${undo}\n` });
   const overtaken = await applied.overtaken().catch((cause: Error) => {
     const message = `the changes were applied, but the result was not verified: ${cause.message}; run the command again`;
     throw new ProgramError(message, { reason: "unknown", code: "unverified", cause });

@@ -40,7 +40,11 @@ export async function runService(run: Run): Promise<ExitCode> {
   if (words.length === 0)
     throw usageError("specify a command after --, as in kvcli run --prefix app/ -- ./serve");
   const splayMs = args.has("splay") ? parseDuration(args.text("splay"), "--splay") : 0;
-  const allowed = args.optionalText("allow-env")?.split(",") ?? [];
+  const allowed =
+    args
+      .optionalText("allow-env")
+      ?.toUpperCase()
+      .split(/\s*,\s*/) ?? [];
   const read = ({ items }: State): Variables => {
     if (items.size === 0 && !args.flag("allow-empty"))
       throw new Error("check the prefix, or add --allow-empty");
@@ -115,7 +119,7 @@ async function runUntilOutdated(
   });
   const { status } = await runHeld({
     words,
-    environment: { ...inherited, ...Object.fromEntries(value), KVD_REVISION: revision?.toString() },
+    environment: { ...inherited, KVD_REVISION: revision?.toString(), ...Object.fromEntries(value) },
     lost: restart.signal,
     interruption,
     serviceSignals: RELOAD_SIGNALS,

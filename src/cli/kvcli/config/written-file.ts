@@ -1,7 +1,7 @@
 // `kvcli watch --write FILE` replaces the file, and runs the command, for the first state and for the latest after each change.
 
 import { once } from "node:events";
-import { existsSync, statSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import type { Client } from "../../../client/client.ts";
 import type { StateReader } from "../../../client/live/live.ts";
 import { nameOf, treeOf } from "../../../client/live/tree-keys.ts";
@@ -157,8 +157,9 @@ function keyReader(run: Run, key: Uint8Array): StateReader<Pending> {
 
 function prefixReader({ args }: Run, prefix: Uint8Array): StateReader<Pending> {
   const file = args.optionalPath("write") ?? "";
-  let mayBeMisspelled =
-    !args.flag("allow-empty") && existsSync(file) && statSync(file).size > EMPTY_OBJECT.length;
+  const size = existsSync(file) ? statSync(file).size : 0;
+  const isEmpty = size === 0 || (size === EMPTY_OBJECT.length && readFileSync(file, "utf8") === EMPTY_OBJECT);
+  let mayBeMisspelled = !isEmpty && !args.flag("allow-empty");
   const jsonOf = ({ value }: Item): unknown => utf8Text(value) ?? jsonBytes("value", value);
   const lines = new WeakMap<Item, string>();
   const lineOf = (item: Item): string =>

@@ -72,6 +72,7 @@ t.test("JSON is flattened, unless it is what kvd prints", async (t) => {
     ...{ items: "[1,2]", key: "k", value: "YQ==" },
   });
   t.strictSame(await readFile("c.json", '{"bin":{"value_b64":"/w=="}}'), { bin: "\xff" });
+  t.strictSame(await readFile("c.json", '{"a":{"value_b64":1234}}'), { "a/value_b64": "1234" });
   const page = '{"kind":"records","v":1,"revision":3,"items":[{"key":"p/a","value":"1"}]}';
   t.strictSame(await readFile("c.json", page, { strip: "p/" }), { a: "1" });
   t.strictSame(await readFile("c.json", page, { strip: "" }), { "p/a": "1" });

@@ -357,18 +357,20 @@ t.test("values are shown only for a review in a terminal, or on request", async 
   }
 });
 
-t.test("a plan in parts notices a change of a key that it left alone, and so does its undo", async (t) => {
-  await force("parts/", { same: "1" });
-  t.teardown(restoreOverrides);
-  override(
-    Client.prototype,
-    "diff",
-    (diff) =>
-      (...args) =>
-        client.put("parts/same", "2").then(() => diff(...args)),
-  );
-  const { status, stderr } = await force("parts/", { ...many(1000, "1"), same: "1" }, "--in-parts");
-  t.match({ status, stderr }, { status: 1, stderr: /another client changed parts\/same/ });
-  restoreOverrides();
-  t.match(await kvcli(...(undoOf(stderr) ?? []), "--yes"), { status: 1, stderr: /nothing was changed/ });
-});
+t.test(
+  "a plan in parts notices a change of a key that it left alone, and says what its undo covers",
+  async (t) => {
+    await force("parts/", { same: "1" });
+    t.teardown(restoreOverrides);
+    override(
+      Client.prototype,
+      "diff",
+      (diff) =>
+        (...args) =>
+          client.put("parts/same", "2").then(() => diff(...args)),
+    );
+    const { status, stderr } = await force("parts/", { ...many(1000, "1"), same: "1" }, "--in-parts");
+    t.match({ status, stderr }, { status: 1, stderr: /another client changed parts\/same/ });
+    t.match(stderr, /to undo this together with other clients' changes/);
+  },
+);

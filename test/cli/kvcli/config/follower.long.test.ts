@@ -59,14 +59,14 @@ t.test("a slow reload gets only the latest state", async (t) => {
 });
 
 t.test("a wrong prefix or a key that is not UTF-8 leaves the file, and does not end the watch", async (t) => {
-  writeFileSync(path("kept.json"), '{"a":"good"}', { mode: 0o600 });
+  writeFileSync(path("kept.json"), "a=1", { mode: 0o600 });
   t.match(await cluster.kvcli("watch", "--prefix", "kep", "--write", path("kept.json")), {
     status: 2,
     stderr: /end it with a separator/,
   });
   const watch = start(t, "watch --prefix kept/ --write kept.json --mode 664");
   await watch.says(/is empty.*--allow-empty; still trying/);
-  t.equal(read("kept.json"), '{"a":"good"}');
+  t.equal(read("kept.json"), "a=1");
   await client.put("kept/a", "1");
   await untilHas("kept.json", /"1"/);
   const binary = Buffer.from("kept/\xff", "latin1");
