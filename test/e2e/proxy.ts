@@ -83,6 +83,8 @@ export async function startBehindProxies(t: Test, count: number) {
         .replaceAll(/.*10\.0\.0\.(\d):7480.*\n/g, (line, number) => (number > count ? "" : line))
         .replaceAll(/10\.0\.0\.(\d):7480/g, (_, number) => nodes[number - 1] ?? "")
         .replace(/:?443/, address)
+        // The short timeout is for trying the next node. With only one, it would fail a request on a busy machine.
+        .replace(/(?<=proxy_connect_timeout )2s/, count === 1 ? "60s" : "2s")
         .replaceAll("/etc/proxy/site.pem", admin)
         .replaceAll("/etc/proxy/ca.crt", authority),
     );
