@@ -143,7 +143,7 @@ export async function keyAdvice(run: Run): Promise<string> {
   if (endpoints !== undefined && local?.keysPath !== undefined && isNamed(local.endpoints.join()))
     return `omit ${endpoints[0]} to use this node's own keys`;
   return endpoints === undefined && process.geteuid?.() !== 0
-    ? "run this with sudo, or pass a key with --key-file"
+    ? "run this with sudo, or pass a key with --key-file; root creates one with kvadm key create"
     : "pass one with --key-file; root on a node creates it with kvadm key create";
 }
 
