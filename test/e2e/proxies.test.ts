@@ -53,7 +53,9 @@ t.test("the API works behind proxies with their default settings", { skip }, asy
   const haproxy = await startProxy(t, "haproxy", (address) =>
     [
       "defaults\n  mode http\n  timeout connect 5s\n  timeout client 50s\n  timeout server 50s",
-      `frontend all\n  bind ${address}\n  stats uri /stats\n  default_backend kvd0`,
+      `frontend all\n  bind ${address}\n  stats uri /stats\n  default_backend plain`,
+      // A busy node can miss such frequent checks, so requests do not depend on them.
+      `backend plain\n  server n1 ${node}`,
       ...checks.map(
         (check, at) => `backend kvd${at}\n  option httpchk ${check}\n  server n1 ${node} check inter 200`,
       ),
@@ -86,6 +88,7 @@ t.test("the API works behind proxies with their default settings", { skip }, asy
     );
   for (const whole of await exports(3)) t.equal((await whole.text()).trimEnd().split("\n").length, 3);
   const begun = await exports(count);
+  t.match(begun, [{ status: 200 }, { status: 200 }]);
   for (const gateway of cluster.pids().flatMap(childrenOf)) process.kill(gateway, "SIGKILL");
   for (const cut of begun)
     await t.rejects(cut.text(), `an export through ${cut.url} fails when the node crashes`);
