@@ -48,7 +48,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   admission: { parts: ["base", "kv", "transport", "wire"] },
   health: { parts: ["base", "paxos", "wire"] },
-  calls: { parts: ["base", "kv", "wire"], files: ["src/core/admission/gateway-memory.ts"] },
+  calls: { parts: ["base", "kv", "wire"], files: ["src/core/admission/account.ts"] },
   storage: {
     layers: ["format", "directory", "lmdb", "log", "snapshots", "state", "offline"],
     parts: ["base", "paxos", "kv", "wire"],
@@ -176,6 +176,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     layers: ["services", "metrics", "server"],
     parts: ["base", "kv", "wire", "calls", "etcd-protocol"],
     files: [
+      "src/core/admission/account.ts",
       "src/core/admission/gateway-memory.ts",
       "src/gateway/port/node-port.ts",
       "src/node/daemon/gateway-messages.ts",

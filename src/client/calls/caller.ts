@@ -1,4 +1,4 @@
-import type { Account } from "../../core/admission/gateway-memory.ts";
+import { NO_MEMORY, type Reservation } from "../../core/admission/account.ts";
 import type { Bounds } from "../../core/base/bounds.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import type { GroupId } from "../../core/base/ids.ts";
@@ -41,7 +41,7 @@ export interface Proxied {
   /** The client's IP address, for the audit trail. */
   readonly source?: string | undefined;
   /** Counts all answers that the view receives. */
-  readonly memory?: Account | undefined;
+  readonly memory?: Reservation | undefined;
 }
 
 export interface ClientSession {
@@ -104,6 +104,12 @@ export class Caller {
   /** How many times the client has switched to a restored cluster. */
   get restores(): number {
     return this.#session.calls.directory.restores;
+  }
+
+  /** In the gateway process: counts what a request keeps apart from its answers. Throws `overloaded` if that has no room. */
+  keep(bytes: number): void {
+    const account = this.#session.proxy?.memory?.account;
+    if (account !== undefined && !account.admit("stream", bytes)) throw new KvdError(NO_MEMORY);
   }
 
   get bounds(): Bounds {

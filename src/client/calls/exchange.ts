@@ -1,4 +1,4 @@
-import type { Account } from "../../core/admission/gateway-memory.ts";
+import type { Reservation } from "../../core/admission/account.ts";
 import { type Failure, failure, KvdError } from "../../core/base/errors.ts";
 import { KEY_BYTES_MAX } from "../../core/base/limits.ts";
 import type { Clock } from "../../core/base/seams.ts";
@@ -41,7 +41,7 @@ export interface ExchangeContext {
   /** The gateway client's principal, used for read accounting, and its address. */
   readonly reader: string | undefined;
   readonly source: string | undefined;
-  readonly memory: Account | undefined;
+  readonly memory: Reservation | undefined;
   /** The default request timeout. */
   readonly timeoutMs: number;
   /** Refreshes cluster time. Resolves even on failure. */
@@ -77,7 +77,7 @@ abstract class Exchange<Answer> implements CallOptions {
     this.#signal = options.signal;
   }
 
-  get memory(): Account | undefined {
+  get memory(): Reservation | undefined {
     return this.context.memory;
   }
 

@@ -2,6 +2,9 @@ import { addUsage, NO_USAGE, type Usage } from "../../core/kv/history/usage.ts";
 import { keyText, textBytes } from "../../core/kv/key-text.ts";
 import type { UsageEntry } from "../replies.ts";
 
+/** With its share of the garbage. */
+const BRANCH_BYTES = 1024;
+
 interface Branch {
   /** The full name, formatted by `keyText`. */
   readonly name: string;
@@ -16,10 +19,13 @@ interface Branch {
  * usage remains in the parents' totals.
  */
 export class UsageTree {
+  /** The memory that its branches take, at most. */
+  bytes = 0;
   readonly #root: Branch;
   readonly #separator: string;
   readonly #branchesMax: number;
   #branches = 0;
+  #nameBytesMax = 0;
   #state: "whole" | "thinned" | "fixed" = "whole";
 
   constructor(prefix: Uint8Array, separator: number, branchesMax: number) {
@@ -73,6 +79,8 @@ export class UsageTree {
     const child = { name, usage: NO_USAGE, children: new Map(), isExact: this.#state === "whole" };
     parent.children.set(name, child);
     this.#branches++;
+    this.#nameBytesMax = Math.max(this.#nameBytesMax, name.length);
+    this.bytes = Math.max(this.bytes, this.#branches * (BRANCH_BYTES + this.#nameBytesMax));
     return child;
   }
 

@@ -86,7 +86,9 @@ async function readShare(
     };
     const reply = await caller.ask({ ...readTarget(options), ...routing }, question, options);
     const usage = present(reply.body.usage, "a node sums when it is asked to");
+    const { bytes } = tree;
     for (const sum of usage.sums) tree.add(sum.name, sum);
+    if (tree.bytes > bytes) caller.keep(tree.bytes - bytes);
     options.onProgress?.(tree.total);
     answered = together(answered ?? answeredAs(reply, options), answeredAs(reply, options));
     if (usage.next === undefined) return answered;

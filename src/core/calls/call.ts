@@ -1,7 +1,7 @@
 // A call is one caller's request through all its attempts. Its final failure tells whether a change may have been executed.
 // The library's dispatcher and the gateway's port both decide that here.
 
-import type { Account } from "../admission/gateway-memory.ts";
+import type { Reservation } from "../admission/account.ts";
 import { afterUnknownOutcome, type ErrorCode, type Failure, failure, QUORUM_ADVICE } from "../base/errors.ts";
 import { type GroupId, ROOT_GROUP } from "../base/ids.ts";
 import type { Request } from "../wire/request-messages.ts";
@@ -40,7 +40,7 @@ export interface CallTerms {
   readonly giveUpMs: number;
   readonly requester?: Requester | undefined;
   /** In the gateway process: counts the answer against its client's request. */
-  readonly memory?: Account | undefined;
+  readonly memory?: Reservation | undefined;
   /** Builds the request for one attempt. Every attempt of a write carries the same command. */
   request(id: number, timeoutMs: number): Request;
   fail(failure: Failure): void;

@@ -2,9 +2,11 @@ import type { Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Client } from "../../client/client.ts";
 import type { ReadLevel, ReadOptions, RequestOptions } from "../../client/options.ts";
-import type { Account } from "../../core/admission/gateway-memory.ts";
+import { type Account, NO_MEMORY, type Reservation } from "../../core/admission/account.ts";
+import { CLIENT_BYTES } from "../../core/admission/gateway-memory.ts";
 import { BOUNDS, type Bounds } from "../../core/base/bounds.ts";
 import { toHex } from "../../core/base/bytes.ts";
+import { KvdError } from "../../core/base/errors.ts";
 import type { Clock, Crypto, Timers } from "../../core/base/seams.ts";
 import type { KeyAccess } from "../../core/kv/access/key-access.ts";
 import { keyRefusal } from "../../core/kv/access/rights.ts";
@@ -65,7 +67,7 @@ export async function exchange(found: Route, request: Request, scope: RequestSco
   const route = routeOf(found, request);
   const input = inputOf(route, request, scope);
   // Create the context first, to detect a client that disconnects while the body is parsed.
-  const context = contextOf(input, request, { ...scope, client: clientFor(route, request, scope) });
+  const context = contextOf(route, input, request, scope);
   if (route.access === "write") refuseWeakChange(input.query);
   if (streamsEvents(route)) refuseEndedStream(input.headers);
   const plan = await route.plan(input);
@@ -92,7 +94,6 @@ export async function exchange(found: Route, request: Request, scope: RequestSco
   });
   // A read may have waited for later writes. A change has been applied by now, so its client must learn the outcome.
   if (route.access !== "write" && ["GET", "HEAD"].includes(request.method)) refuseRevoked(scope.principal);
-  if (answer.body.kind === "stream") scope.memory.isStream = true;
   return answer;
 }
 
@@ -106,7 +107,8 @@ function refuseRevoked({ isRevoked }: Principal): void {
 function clientFor(
   { access }: Route,
   { ip }: Request,
-  { client, principal: { rights }, memory }: RequestScope,
+  { client, principal: { rights } }: RequestScope,
+  memory: Reservation,
 ): Client {
   // Probes must not wait for memory.
   const isData = access === "read" || access === "write";
@@ -184,9 +186,9 @@ function remainderOf(request: Request): string {
   return segmentsOf(request)["*"] ?? "";
 }
 
-function contextOf(input: Input, request: Request, scope: RequestScope): Context {
+function contextOf(route: Route, input: Input, request: Request, scope: RequestScope): Context {
   const timeoutMs = input.query.duration("timeout", TIMEOUT_MS_MAX);
-  const { principal, reply } = scope;
+  const { principal, reply, memory } = scope;
   const requester = {
     sender: senderOf(principal, request),
     connection: request.socket,
@@ -206,20 +208,24 @@ function contextOf(input: Input, request: Request, scope: RequestScope): Context
   scope.stopping.addEventListener("abort", end);
   principal.whenRevoked(end, gone.signal);
   return {
-    client: scope.client,
+    client: clientFor(route, request, scope, memory.answers),
     rights: principal.rights,
     isStranger: principal === STRANGER,
     source: request.ip,
     clock: scope.clock,
     timers: scope.timers,
     bounds: scope.bounds ?? BOUNDS,
-    memory: scope.memory,
+    memory,
     timing,
     // A change that has begun continues after its caller disconnects: aborting it would only make its outcome unknown.
     change: common,
     read: (byDefault: ReadLevel): ReadOptions => ({ ...timing, ...readOptionsOf(input, byDefault) }),
     gone: gone.signal,
-    ended: () => AbortSignal.any([gone.signal, ending.signal]),
+    lasting() {
+      if (!memory.admit("stream", CLIENT_BYTES.httpStream)) throw new KvdError(NO_MEMORY);
+      const client = clientFor(route, request, scope, memory.reserve("last"));
+      return { client, signal: AbortSignal.any([gone.signal, ending.signal]) };
+    },
   };
 }
 
@@ -250,7 +256,7 @@ export function send(reply: FastifyReply, answer: Answer, client: Client, outlet
 function sendJson(reply: FastifyReply, value: object, { transfer, pause }: Outlet): FastifyReply {
   const pieces = jsonPieces(value);
   const first = pieces.next().value ?? "";
-  transfer.memory.holdAtLeast(2 * first.length);
+  transfer.memory.setUnsent(2 * first.length);
   transfer.awaitClient(0);
   if (first.endsWith("\n")) return reply.send(first);
   async function* all(): AsyncIterable<string> {

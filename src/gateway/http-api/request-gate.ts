@@ -1,7 +1,8 @@
 import { Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Client } from "../../client/client.ts";
-import { PIECE_BYTES } from "../../core/admission/gateway-memory.ts";
+import { NO_MEMORY } from "../../core/admission/account.ts";
+import { CLIENT_BYTES, PIECE_BYTES } from "../../core/admission/gateway-memory.ts";
 import type { Intake } from "../../core/admission/intake.ts";
 import { FIRST } from "../../core/admission/share.ts";
 import type { Upload } from "../../core/admission/uploads.ts";
@@ -51,6 +52,9 @@ export class RequestGate {
     const { intake, timers } = this.#services;
     const transfer = new Transfer(reply, sender, intake.memory, timers);
     this.#transferOf.set(request, transfer);
+    // Idle connections must not use up the memory that is kept for new ones.
+    if (!intake.memory.admits("stream")) reply.header("Connection", "close");
+    if (!transfer.memory.admit("request", CLIENT_BYTES.request)) throw new KvdError(NO_MEMORY);
     if (!isRead || bytes === 0 || isChunked(request)) return;
     if (!transfer.memory.receive(bytes)) throw new KvdError(TOO_MUCH);
     transfer.awaitClient(bytes);

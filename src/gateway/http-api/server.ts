@@ -2,6 +2,7 @@ import type { RequestListener, Server } from "node:http";
 import { createServer } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { Socket } from "node:net";
+import { CLIENT_BYTES } from "../../core/admission/gateway-memory.ts";
 import type { Intake } from "../../core/admission/intake.ts";
 import type { Timers } from "../../core/base/seams.ts";
 import { type TlsPair, Trust } from "../../system/certificates/trust.ts";
@@ -49,7 +50,20 @@ export function boundedServer(
       : createTlsServer({ ...limits, ...new Trust(tls).serverOptions, handshakeTimeout: HEAD_MS }, onRequest);
   server.maxConnections = connectionsMax;
   if (tls !== undefined) paceHandshakes(server, pacing);
+  countConnections(server, CLIENT_BYTES.httpConnection + (tls ? CLIENT_BYTES.tls : 0), pacing.intake);
   return server;
+}
+
+/** Drops a connection that finds no memory, like one beyond `maxConnections`. */
+function countConnections(server: Server, bytes: number, { memory }: Intake): void {
+  server.on("connection", (socket: Socket) => {
+    if (memory.admits("connection")) {
+      const counted = memory.count(bytes);
+      return void socket.once("close", () => counted[Symbol.dispose]());
+    }
+    socket.destroy();
+    server.emit("drop");
+  });
 }
 
 /** Defers the TLS handshake until data arrives and the intake has capacity, since hundreds may connect at once. */

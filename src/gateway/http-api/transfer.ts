@@ -1,7 +1,8 @@
 import type { Socket } from "node:net";
 import { Readable } from "node:stream";
 import type { FastifyReply } from "fastify";
-import { Account, type GatewayMemory, PIECE_BYTES, PIECE_MS } from "../../core/admission/gateway-memory.ts";
+import { Account } from "../../core/admission/account.ts";
+import { type GatewayMemory, PIECE_BYTES, PIECE_MS } from "../../core/admission/gateway-memory.ts";
 import type { Timer, Timers } from "../../core/base/seams.ts";
 import { closeWithConnection } from "./http/pipelining.ts";
 
@@ -56,13 +57,14 @@ export class Transfer {
     const next = async (): Promise<Chunk | null> => {
       while (pieces.length === 0) {
         this.endWait();
+        this.memory.setUnsent(0);
         const { done, value } = await source.next();
         if (done) {
           this.awaitClient(PIECE_BYTES);
           return null;
         }
         // JSON takes six characters for a control character.
-        this.memory.holdAtLeast(2 * value.length);
+        this.memory.setUnsent(2 * value.length);
         pieces = [...piecesOf(value)];
       }
       this.awaitClient(0);

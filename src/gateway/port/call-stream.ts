@@ -3,8 +3,8 @@
 // that has no room in memory. The node's queue schedules the requests and distinguishes the gateway's clients.
 // Deadlines are enforced here, because a frozen node could not enforce them.
 
+import { LONGEST_BYTES_MAX, NO_MEMORY, type Reservation } from "../../core/admission/account.ts";
 import { LIGHT, OVERLOAD_MS } from "../../core/admission/fair-queue.ts";
-import { type Account, LONGEST_BYTES_MAX } from "../../core/admission/gateway-memory.ts";
 import { assert } from "../../core/base/assert.ts";
 import { BOUNDS, type Bounds } from "../../core/base/bounds.ts";
 import { EMPTY_BYTES } from "../../core/base/bytes.ts";
@@ -51,11 +51,6 @@ const FULL = failure(
   "not_applied",
   "the node cannot keep up with incoming requests; try again later",
 );
-const NO_MEMORY = failure(
-  "overloaded",
-  "not_applied",
-  "this node's memory for responses is in use; try again later, or reduce concurrency",
-);
 const TOO_LONG = failure(
   "too_large",
   "not_applied",
@@ -90,19 +85,26 @@ export interface Sending extends CallTerms {
   settle(answer: Answer): void;
 }
 
-interface StreamCall extends CallRecord {
-  readonly options: Sending;
-  /** The id while the request is open; 0 once it has ended. */
-  id: number;
-  /** Whether it has been sent to the node. */
-  isSent: boolean;
+/** The node has the request. */
+interface Sent {
+  readonly kind: "sent";
   isCancelled: boolean;
-  /** The memory that is reserved for its answer. */
-  reservedBytes: number;
-  /** Set while it waits for that memory. */
-  stopWaiting: (() => void) | undefined;
   /** Set once one of its pages had no room. The caller identifies pages by their order, so it gets no later one. */
   lacksPage: boolean;
+}
+
+type CallState = Sent | { readonly kind: "unsent" | "awaitingMemory" | "ended" };
+
+const UNSENT: CallState = { kind: "unsent" };
+const AWAITING_MEMORY: CallState = { kind: "awaitingMemory" };
+const ENDED: CallState = { kind: "ended" };
+
+interface StreamCall extends CallRecord {
+  readonly options: Sending;
+  id: number;
+  state: CallState;
+  /** The memory for its answer, once one has had no room. */
+  reserved: Reservation | undefined;
 }
 
 /** The gateway's end of the stream, which the etcd listener and the library share. */
@@ -158,16 +160,14 @@ export class CallStream {
     const call = {
       options,
       id: 0,
+      state: UNSENT,
+      reserved: undefined,
       group: ROOT_GROUP,
-      isSent: false,
-      isCancelled: false,
-      reservedBytes: 0,
-      stopWaiting: undefined,
-      lacksPage: false,
       isDoubtful: false,
       lastFailure: undefined,
     };
-    this.#reopen(call);
+    this.#reopen(call, UNSENT);
+    options.memory?.onRequest();
     if (this.#isClosed) this.#fail(call, NODE_ENDED);
     // Its account is closed, so nothing would count the answer.
     else if (options.requester?.isOver && !options.changes) this.abandon(call, "the caller disconnected");
@@ -178,21 +178,20 @@ export class CallStream {
   }
 
   /** Assigns a new id, so that late parts of an earlier response are ignored. */
-  #reopen(call: StreamCall): void {
+  #reopen(call: StreamCall, state: CallState): void {
+    call.state = state;
     if (call.id > 0) this.#open.delete(call.id);
     call.id = ++this.#lastId;
     this.#open.set(call.id, call);
   }
 
   #send(call: StreamCall, isDue = false): void {
-    assert(call.id > 0 && !call.isSent, "the node has one request of an open call at most");
+    assert(call.state === UNSENT, "the node has one request of an open call at most");
     const { options } = call;
     const { requester, pages, memory } = options;
     const nowMs = this.clock.nowMs();
     const timeoutMs = Math.max(1, Math.ceil(options.giveUpMs - nowMs));
     const request = options.request(call.id, timeoutMs);
-    // A stream asks for more once it is done with its previous page.
-    if (memory?.isStream && call.reservedBytes === 0) memory.release();
     const bytes = request.kind === "mutate" ? request.command.length : 0;
     if (!isDue && this.#longWrites.keepsBack(call, bytes)) {
       call.lastFailure = FULL;
@@ -200,14 +199,14 @@ export class CallStream {
     }
     if (this.#stream.unsentBytes > UNSENT_BYTES_MAX) return this.#fail(call, verdict(call, FULL));
     call.group = request.group ?? ROOT_GROUP;
-    call.isSent = true;
+    call.state = { kind: "sent", isCancelled: false, lacksPage: false };
     const head = encodeCallHead({
       timeoutMs: Math.min(timeoutMs, TIMEOUT_MS_MAX),
       sender: requester?.sender ?? "",
       connection: requester === undefined ? BEGUN : this.#connectionOf(requester, nowMs),
       forEtcd: pages !== undefined,
       // The etcd API gets values as pages, which it can discard.
-      resultBytesMax: memory && pages === undefined ? call.reservedBytes + UNRESERVED_BYTES_MAX : 0,
+      resultBytesMax: memory && pages === undefined ? (call.reserved?.bytes ?? 0) + UNRESERVED_BYTES_MAX : 0,
       pages: pages ?? NO_PAGES,
     });
     this.#write(head, encodeRequest(request));
@@ -217,7 +216,8 @@ export class CallStream {
     for (const call of this.#longWrites.due()) {
       const { giveUpMs, timeoutMs, requester } = call.options;
       // A request that has used half its timeout would finish too late. Rejecting it at its deadline throttles the sender.
-      if (call.id === 0 || requester?.isOver || giveUpMs - this.clock.nowMs() < timeoutMs / 2) continue;
+      if (call.state === ENDED || requester?.isOver || giveUpMs - this.clock.nowMs() < timeoutMs / 2)
+        continue;
       call.lastFailure = undefined;
       this.#send(call, true);
     }
@@ -265,7 +265,7 @@ export class CallStream {
     if ("need" in read) return this.#onNeed(read.need);
     assert(this.clusterId.length === 0, "the node welcomes a gateway once");
     this.clusterId = read.clusterId;
-    for (const call of this.#open.values()) if (call.id > 0 && !call.isSent) this.#send(call);
+    for (const call of this.#open.values()) if (call.state === UNSENT) this.#send(call);
   }
 
   #holdForRights(): void {
@@ -282,15 +282,15 @@ export class CallStream {
     if (answer.applied > this.token) this.token = answer.applied;
     const call = this.#open.get(answer.id);
     if (call === undefined) return;
-    assert(call.isSent, "the node answers only the calls that it has");
-    const [{ options }, { body }] = [call, answer];
-    if (body.kind === "failure") return this.#onRefusal(call, body.failure, answer);
+    const [{ options, state }, { body }] = [call, answer];
+    assert(state.kind === "sent", "the node answers only the calls that it has");
+    if (body.kind === "failure") return this.#onRefusal(call, state, body.failure, answer);
     const { memory } = options;
     const bytes = messageBytes + ITEM_BYTES * itemsIn(body);
     if (body.kind === "changes" && body.isPart) return options.onPart?.(body);
     if (body.kind === "page" && options.pages !== NO_PAGES) {
-      call.lacksPage ||= memory?.take(bytes) === false;
-      return call.lacksPage ? undefined : options.onPart?.(body);
+      state.lacksPage ||= memory?.take(bytes) === false;
+      return state.lacksPage ? undefined : options.onPart?.(body);
     }
     if (memory !== undefined && !this.#count(call, memory, bytes)) return;
     if (options.requester !== undefined) options.requester.begunMs ??= this.clock.nowMs();
@@ -305,87 +305,66 @@ export class CallStream {
   }
 
   /** Counts a final answer. Returns false if it must be discarded; the call then waits or has failed. */
-  #count(call: StreamCall, memory: Account, bytes: number): boolean {
-    const { reservedBytes, options } = call;
-    if (options.changes) {
-      // The result of a write cannot be fetched again.
-      if (bytes > reservedBytes + UNRESERVED_BYTES_MAX && memory.isExhausted) {
+  #count(call: StreamCall, memory: Reservation, bytes: number): boolean {
+    const { reserved, options } = call;
+    const excessBytes = bytes - (reserved?.bytes ?? 0);
+    // The result of a write cannot be fetched again. Nor can the small answer after pages, which the caller has already.
+    if (options.changes || (options.pages ?? NO_PAGES) !== NO_PAGES) {
+      if (options.changes && excessBytes > UNRESERVED_BYTES_MAX && memory.account.isExhausted)
         this.#fail(call, { ...NO_MEMORY, outcome: "unknown" });
-        return false;
-      }
-      memory.charge(bytes, reservedBytes);
-    } else if ((options.pages ?? NO_PAGES) !== NO_PAGES) {
-      // The caller has the pages that came before this small answer, and would get them again after a repeat.
-      memory.charge(bytes);
-    } else if (memory.wouldExceed(bytes - reservedBytes)) {
-      this.#fail(call, TOO_LONG);
-      return false;
-    } else if (!memory.take(bytes, reservedBytes)) {
+      else memory.charge(bytes);
+    } else if (memory.account.wouldExceed(excessBytes)) this.#fail(call, TOO_LONG);
+    else if (!memory.take(bytes, reserved)) {
       this.#repeatWith(call, memory, bytes + SLACK_BYTES);
       return false;
     }
-    call.reservedBytes = 0;
-    return true;
+    return call.state !== ENDED;
   }
 
   /** Sends a request again, which has had no effect, once this much memory is reserved for its answer. */
-  #repeatWith(call: StreamCall, memory: Account, bytes: number): void {
-    call.isSent = false;
-    this.#reopen(call);
-    this.#unreserve(call);
-    const repeat = (): void => {
-      call.stopWaiting = undefined;
-      call.reservedBytes = bytes;
+  #repeatWith(call: StreamCall, { account }: Reservation, bytes: number): void {
+    this.#reopen(call, AWAITING_MEMORY);
+    call.lastFailure = NO_MEMORY;
+    call.reserved?.[Symbol.dispose]();
+    call.reserved = account.reserve();
+    call.reserved.wait(bytes, () => {
+      call.state = UNSENT;
       const { requester } = call.options;
       // It holds memory now, so it must not queue at the node behind the requests that will wait for that.
       if (requester !== undefined) requester.begunMs = this.clock.nowMs();
-      if (requester?.isOver) this.abandon(call, "the caller disconnected");
+      if (this.#isClosed) this.abandon(call, NODE_ENDED.message);
+      else if (requester?.isOver) this.abandon(call, "the caller disconnected");
       else this.#send(call);
-    };
-    call.lastFailure = NO_MEMORY;
-    if (memory.take(bytes)) repeat();
-    else call.stopWaiting = memory.wait(bytes, repeat);
-  }
-
-  #unreserve(call: StreamCall): void {
-    const { reservedBytes } = call;
-    call.stopWaiting?.();
-    call.reservedBytes = 0;
-    if (reservedBytes > 0) call.options.memory?.release(reservedBytes);
+    });
   }
 
   /** A rejection is final for this request. Only a new request can succeed, sent to a new owner or with a new id. */
-  #onRefusal(call: StreamCall, refusal: Failure, answer: Answer): void {
+  #onRefusal(call: StreamCall, { isCancelled }: Sent, refusal: Failure, answer: Answer): void {
     const { code } = refusal;
-    call.isSent = false;
     call.isDoubtful ||= refusal.outcome === "unknown";
     call.lastFailure = refusal;
-    this.#reopen(call);
+    this.#reopen(call, UNSENT);
     const pauseMs = call.options.repeatInMs?.(refusal, answer);
-    if (pauseMs !== undefined) return void this.#timers.after(pauseMs, () => call.id > 0 && this.#send(call));
+    if (pauseMs !== undefined)
+      return void this.#timers.after(pauseMs, () => call.state === UNSENT && this.#send(call));
     // A node that lags because of its disk fails fast, so the client has time to try another.
     const isSentAway = code === "behind" && call.options.giveUpMs - this.clock.nowMs() > 2 * SWEEP_MS;
     // The node retries other requests until just before the deadline, so they are reported as timeouts.
-    if (
-      !refusal.retryable ||
-      call.isCancelled ||
-      isSentAway ||
-      ["moved", "overloaded", "no_space"].includes(code)
-    )
+    if (!refusal.retryable || isCancelled || isSentAway || ["moved", "overloaded", "no_space"].includes(code))
       this.#fail(call, verdict(call, refusal));
   }
 
   abandon(call: StreamCall, reason: string): void {
-    if (call.id === 0) return;
+    if (call.state === ENDED) return;
     this.#cancel(call);
-    this.#fail(call, givenUp(call, reason, call.isSent));
+    this.#fail(call, givenUp(call, reason, call.state.kind === "sent"));
   }
 
   /** Cancels the request if it is still queued at the node. */
-  #cancel(call: StreamCall): void {
-    const { id, group, isSent } = call;
-    call.isCancelled = isSent;
-    if (isSent && !this.#isClosed) this.#write(OWN_HEAD, encodeRequest({ kind: "cancel", id, group }));
+  #cancel({ id, group, state }: StreamCall): void {
+    if (state.kind !== "sent" || state.isCancelled || this.#isClosed) return;
+    state.isCancelled = true;
+    this.#write(OWN_HEAD, encodeRequest({ kind: "cancel", id, group }));
   }
 
   /** Notifies the node so that it can raise an alarm. */
@@ -397,20 +376,19 @@ export class CallStream {
 
   close(): void {
     this.#isClosed = true;
-    for (const call of this.#open.values()) call.stopWaiting?.();
     this.#sweeping?.timer.cancel();
     for (const call of this.#open.values()) this.abandon(call, NODE_ENDED.message);
   }
 
   #end(call: StreamCall): void {
-    assert(call.id > 0, "a call ends once");
+    assert(call.state !== ENDED, "a call ends once");
     this.#open.delete(call.id);
-    call.id = 0;
+    call.state = ENDED;
+    call.reserved?.[Symbol.dispose]();
   }
 
   #fail(call: StreamCall, final: Failure): void {
     this.#end(call);
-    this.#unreserve(call);
     call.options.fail(final);
   }
 
@@ -431,19 +409,19 @@ export class CallStream {
     this.#sweeping = undefined;
     for (const call of this.#open.values()) {
       const { giveUpMs, requester, changes } = call.options;
-      if (call.id === 0) continue;
+      if (call.state === ENDED) continue;
       if (nowMs >= giveUpMs) {
         this.#cancel(call);
-        this.#fail(call, timeUp(call, "", call.isSent));
+        this.#fail(call, timeUp(call, "", call.state.kind === "sent"));
       } else if (requester?.isOver && !changes) this.abandon(call, "the caller disconnected");
       else {
         // A write stays open, because its caller may need to complete the remaining steps.
-        if (requester?.isOver && !call.isCancelled) this.#cancel(call);
+        if (requester?.isOver) this.#cancel(call);
         dueMs = Math.min(dueMs, giveUpMs);
       }
     }
     this.#sendLongWrites();
-    this.#longWrites.prune((call) => call.id === 0);
+    this.#longWrites.prune((call) => call.state === ENDED);
     this.#sweepBy(this.#longWrites.isEmpty ? Math.max(dueMs, nowMs + SWEEP_MS) : nowMs + SWEEP_MS);
   }
 }

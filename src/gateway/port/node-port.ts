@@ -1,7 +1,7 @@
 // The etcd listener's interface to its node: execute an operation, read, and follow changes. Requests use the wire format,
 // and keys and changes are returned in etcd's encoding, so nothing is converted twice.
 
-import type { Account } from "../../core/admission/gateway-memory.ts";
+import type { Reservation } from "../../core/admission/account.ts";
 import { assert } from "../../core/base/assert.ts";
 import type { Bounds } from "../../core/base/bounds.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
@@ -36,7 +36,7 @@ export interface PortOptions extends RequestOptions {
   /** The caller's IP address, for the audit trail. */
   readonly source?: string;
   /** Counts the answers against the caller's request. */
-  readonly memory?: Account | undefined;
+  readonly memory?: Reservation | undefined;
 }
 
 /** Keys and changes come in etcd's encoding. */
@@ -173,7 +173,7 @@ export class NodePort {
         },
       });
       if (signal?.aborted) abort();
-      else if (open.id > 0) signal?.addEventListener("abort", abort);
+      else if (open.state.kind !== "ended") signal?.addEventListener("abort", abort);
     });
   }
 }

@@ -1,28 +1,33 @@
 import type { GatewayProcessSetup } from "../../node/daemon/gateway-messages.ts";
 
-/** Upper limits regardless of the available descriptors, because even an idle connection costs about 10 KB. */
-const CONNECTIONS_MAX = {
-  /** A Kubernetes API server opens about 200. */
-  door: 8192,
-  /** `etcd.metrics_listen` serves only scrapers and probes. */
-  metrics: 256,
-  http: 16_384,
-};
+type Ports = Pick<GatewayProcessSetup, "etcd" | "http">;
+
+/** Upper limits regardless of the available descriptors. At its limit, a port leaves a quarter of the memory to the other. */
+function limitsOf({ etcd, http }: Ports) {
+  return {
+    /** A Kubernetes API server opens about 200. */
+    door: etcd?.tls ? 3800 : 8192,
+    /** `etcd.metrics_listen` serves only scrapers and probes. */
+    metrics: 256,
+    http: http?.tls ? 4500 : 16_384,
+  };
+}
+
 /** File descriptors reserved for uses other than connections. An idle gateway needs about 30. */
 const DESCRIPTORS_KEPT = 96;
 const SHARE_MIN = 4;
 
 /** Per-port connection limits. */
-export type ConnectionShares = typeof CONNECTIONS_MAX;
+export type ConnectionShares = ReturnType<typeof limitsOf>;
 
 /** Partitions file descriptors so that one port's clients cannot starve other ports or the gateway itself. */
 export function connectionShares(
-  { etcd, http }: Pick<GatewayProcessSetup, "etcd" | "http">,
+  { etcd, http }: Ports,
   descriptorsMax = Number.POSITIVE_INFINITY,
 ): ConnectionShares {
   let left = descriptorsMax - DESCRIPTORS_KEPT;
   const take = (port: keyof ConnectionShares, part: number): number => {
-    const share = Math.max(SHARE_MIN, Math.min(CONNECTIONS_MAX[port], Math.floor(left * part)));
+    const share = Math.max(SHARE_MIN, Math.min(limitsOf({ etcd, http })[port], Math.floor(left * part)));
     left -= share;
     return share;
   };
@@ -34,11 +39,18 @@ export function connectionShares(
 }
 
 /** The alarm for a port that refuses connections. */
-export function surplusText(port: "door" | "http", shares: ConnectionShares): string {
+export function surplusText(
+  port: "door" | "http",
+  shares: ConnectionShares,
+  ports: Ports,
+  hasMemory: boolean,
+): string {
   const what = port === "door" ? "the etcd listener" : "the HTTP interface";
   const displaces = port === "door" ? " (unauthenticated connections are closed first)" : "";
+  if (!hasMemory)
+    return `${what} refuses new connections: the gateway's memory for clients is full; spread them over more nodes${displaces}`;
   const limit =
-    shares[port] < CONNECTIONS_MAX[port]
+    shares[port] < limitsOf(ports)[port]
       ? ", the maximum for its file descriptor limit; raise ulimit -n, or LimitNOFILE= in the unit, or"
       : ", which is its limit;";
   return `${what} refuses new connections: it has ${shares[port]}${limit} find the client that is opening them${displaces}`;

@@ -32,7 +32,7 @@ import { LocalNode } from "../etcd/server/local-node.ts";
 import { CallStream } from "../port/call-stream.ts";
 import { libraryOn } from "../port/library.ts";
 import { NodePort } from "../port/node-port.ts";
-import { type ConnectionShares, connectionShares, surplusText } from "./connection-shares.ts";
+import { connectionShares, surplusText } from "./connection-shares.ts";
 import { ListenerCertificate, type ListenerConfig } from "./listener-certificate.ts";
 import { type GatewayContext, isInUse, type Port } from "./port.ts";
 import { kernelMetrics } from "./process-metrics.ts";
@@ -110,13 +110,16 @@ async function open(setup: GatewayProcessSetup): Promise<void> {
   const ways = { port: new NodePort(stream), client: libraryOn(stream, address, system) };
   // This read also starts Node's thread pool. If that failed later, it would end the process while it serves.
   const shares = connectionShares(setup, (await kernelMetrics("self")).filesMax);
-  const onSurplus = surplusAlarm(shares);
+  const intake = new Intake(system.timers);
+  const onSurplus = surplusAlarm((port) =>
+    surplusText(port, shares, setup, intake.memory.admits("connection")),
+  );
   const shared = {
     ...system,
     ...ways,
     setup,
     node,
-    intake: new Intake(system.timers),
+    intake,
     shares,
     onSurplus,
     log,
@@ -138,10 +141,10 @@ async function open(setup: GatewayProcessSetup): Promise<void> {
   Buffer.poolSize = 8 * 1024;
 }
 
-function surplusAlarm(shares: ConnectionShares): GatewayContext["onSurplus"] {
+function surplusAlarm(textOf: (port: "door" | "http") => string): GatewayContext["onSurplus"] {
   const ends = new Map<string, Timer>();
   return (port) => {
-    alarms.set(port, { kind: "at_limit", text: surplusText(port, shares) });
+    alarms.set(port, { kind: "at_limit", text: textOf(port) });
     ends.get(port)?.cancel();
     ends.set(
       port,

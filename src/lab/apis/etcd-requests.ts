@@ -1,9 +1,9 @@
-import { Account } from "../../core/admission/gateway-memory.ts";
+import { Account } from "../../core/admission/account.ts";
 import { present } from "../../core/base/assert.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
 import { pause } from "../../core/calls/pause.ts";
 import { STALE } from "../../core/wire/request-messages.ts";
-import { RANGE_DELETE_MS, REQUEST_MS } from "../../gateway/etcd/server/limits.ts";
+import { isLasting, RANGE_DELETE_MS, REQUEST_MS } from "../../gateway/etcd/server/limits.ts";
 import type { EtcdCall } from "../../gateway/etcd/services/service.ts";
 import { decode, encode, type MessageName } from "../../system/etcd-protocol/codec.ts";
 import { EtcdError, isEtcdError, toEtcdError } from "../../system/etcd-protocol/errors.ts";
@@ -39,7 +39,7 @@ export async function* responsesOf<Name extends MethodName>(
     const services = gateway.services as Record<string, Record<string, Handler>>;
     const handle = present(services[method.service]?.[method.name], `${name} is served`);
     const received = transmitted(method.request, request as object);
-    const call = callOf(gateway, caller, closed);
+    const call = callOf(gateway, caller, closed, isLasting(method));
     async function* requests(): AsyncGenerator<object> {
       yield received;
       while (terms.repeated !== undefined && !closed.aborted) {
@@ -71,6 +71,7 @@ function callOf(
   { port, memory: shared }: GatewayProcess,
   { host, random }: ApiCaller,
   signal: AbortSignal,
+  isLasting: boolean,
 ): EtcdCall {
   const source = host.name;
   const requester = {
@@ -82,7 +83,13 @@ function callOf(
   };
   const memory = new Account(shared, { sender: source, copies: 1 });
   signal.addEventListener("abort", () => memory.close());
-  const options = { timeoutMs: REQUEST_MS, requester, rights: undefined, source, memory };
+  const options = {
+    timeoutMs: REQUEST_MS,
+    requester,
+    rights: undefined,
+    source,
+    memory: isLasting ? memory.reserve("last") : memory.answers,
+  };
   return {
     rights: undefined,
     source,

@@ -1,4 +1,4 @@
-import { Account } from "../../core/admission/gateway-memory.ts";
+import { Account } from "../../core/admission/account.ts";
 import { present } from "../../core/base/assert.ts";
 import { type ErrorCode, KvdError, type Outcome } from "../../core/base/errors.ts";
 import { ANONYMOUS } from "../../gateway/http-api/access/access.ts";

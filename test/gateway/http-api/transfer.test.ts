@@ -1,14 +1,15 @@
 import { EventEmitter, once } from "node:events";
-import { get, type IncomingMessage } from "node:http";
+import { Agent, get, type IncomingMessage } from "node:http";
 import { connect, Socket } from "node:net";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import t, { type Test } from "tap";
+import { Account } from "../../../src/core/admission/account.ts";
 import {
-  Account,
   PIECE_MS,
   REQUEST_BYTES_MAX,
   RESPONSE_BYTES_MAX,
+  SHARED_BYTES_MAX,
 } from "../../../src/core/admission/gateway-memory.ts";
 import { Transfer } from "../../../src/gateway/http-api/transfer.ts";
 import { simulatedGateway } from "./simulated-gateway.ts";
@@ -51,10 +52,10 @@ t.test("a stalled reader is disconnected only when another request waits for its
   await until(() => response !== undefined);
   await world.run(5 * PIECE_MS);
   t.ok(memory.heldBytes > 12_000_000, "it counts with its copies");
-  other.charge(RESPONSE_BYTES_MAX);
-  const stopWaiting = new Account(memory, { sender: SENDER, copies: 1 }).wait(2 ** 20, () => undefined);
+  other.answers.charge(RESPONSE_BYTES_MAX);
+  using waiting = new Account(memory, { sender: SENDER, copies: 1 }).reserve();
+  waiting.wait(2 ** 21, () => undefined);
   await until(() => memory.heldBytes === RESPONSE_BYTES_MAX);
-  stopWaiting();
   await t.rejects(async () => response?.toArray());
 });
 
@@ -105,6 +106,39 @@ t.test("a chunked body counts as it arrives, and gets a 503 once it has no room"
   socket.write(chunk);
   await until(() => /HTTP.1.1 [45]/.test(response));
   t.match(response, /HTTP.1.1 503/);
+});
+
+t.test("watchers get a 503 once the memory is full, while a new client can still read", async (t) => {
+  const { memory, address, until } = await setUp(t);
+  const request = async (path: string) => {
+    let response: IncomingMessage | undefined;
+    const headers = {
+      accept: path.includes("watch") ? "text/event-stream" : "*/*",
+      connection: "keep-alive",
+    };
+    get({ ...address, path, headers, agent: new Agent({ keepAlive: true }) }, (begun) => {
+      response = begun.on("error", () => {}).resume();
+    });
+    await until(() => response !== undefined);
+    return response!;
+  };
+  const watcher = await request("/v1/watch?key=a");
+  const watcherBytes = memory.clientBytes;
+  t.ok(watcherBytes > 40_000, "an idle stream counts");
+  const others = memory.count(SHARED_BYTES_MAX - watcherBytes);
+  t.match(await request("/v1/watch?key=a"), { statusCode: 503, headers: { "retry-after": /^\d+$/ } });
+  t.match(await request("/v1/kv/a"), { statusCode: 404, headers: { connection: "close" } });
+  const connections = memory.count(SHARED_BYTES_MAX);
+  await once(
+    connect(address)
+      .on("error", () => {})
+      .resume(),
+    "close",
+  );
+  for (const counted of [connections, others]) counted[Symbol.dispose]();
+  watcher.destroy();
+  await until(() => memory.clientBytes === 0);
+  t.equal((await request("/v1/watch?key=a")).statusCode, 200);
 });
 
 t.test("stalled and pipelined uploads free their memory", async (t) => {

@@ -1,18 +1,19 @@
 // The gateway's memory, with a real node in virtual time.
 import { PassThrough } from "node:stream";
 import t from "tap";
+import { Account } from "../../../src/core/admission/account.ts";
 import {
-  Account,
   GatewayMemory,
   RESPONSE_BYTES_MAX,
   SENDER_PART,
+  SHARED_BYTES_MAX,
 } from "../../../src/core/admission/gateway-memory.ts";
 import { txn } from "../../../src/gateway/etcd/services/txn.ts";
 import { watchService } from "../../../src/gateway/etcd/services/watch-service.ts";
 import { encode } from "../../../src/system/etcd-protocol/codec.ts";
 import { bytes, SimulatedEtcdApi, sent } from "../etcd/services/simulated-etcd-api.ts";
 
-const VALUE = "x".repeat(100_000);
+const VALUE = "x".repeat(300_000);
 
 /** A node with a large and a small value. Another request holds all memory. */
 async function withFullMemory(t: Parameters<typeof SimulatedEtcdApi.with>[0]) {
@@ -20,9 +21,14 @@ async function withFullMemory(t: Parameters<typeof SimulatedEtcdApi.with>[0]) {
   const shared = new GatewayMemory();
   const open = () => new Account(shared, { sender: "", copies: 4 });
   const holder = open();
-  holder.charge(RESPONSE_BYTES_MAX / 4);
-  const client = (memory = open()) => api.gateway.client.onBehalfOf({ memory });
-  const call = (memory = open()) => ({ ...api.call(), memory, port: api.gateway.port.with({ memory }) });
+  holder.answers.charge(RESPONSE_BYTES_MAX / 4);
+  const client = (memory = open()) => api.gateway.client.onBehalfOf({ memory: memory.answers });
+  const call = (memory = open()) => ({
+    ...api.call(),
+    memory,
+    port: api.gateway.port.with({ memory: memory.answers }),
+    options: { ...api.call().options, memory: memory.answers },
+  });
   /** Checks that the promise settles only after the memory is free. */
   const afterRelease = async <Value>(promise: Promise<Value>): Promise<Value> => {
     let isSettled = false;
@@ -95,13 +101,13 @@ t.test("an etcd transaction whose first page has no room still gives each step i
 t.test("a read-only etcd transaction gets each page once, although memory is full", async (t) => {
   const { api, call } = await withFullMemory(t);
   // The node sends no page after one of this size.
-  await api.wait(api.client.put("large", VALUE.repeat(12)));
+  await api.wait(api.client.put("large", VALUE.repeat(4)));
   const shared = new GatewayMemory();
   const open = () => new Account(shared, { sender: "", copies: 1 });
   // The first page fills the pool, and another response has left it already.
   const holder = open();
-  holder.charge(SENDER_PART * RESPONSE_BYTES_MAX - 1_000);
-  shared.longest = open();
+  holder.answers.charge(SENDER_PART * RESPONSE_BYTES_MAX - 1_000);
+  shared.growing = open();
   const success = ["large", "small"].map((key) => ({ requestRange: { key: bytes(key) } }));
   const response = txn(sent("TxnRequest", { success }), call(open()));
   await api.cluster.runFor(500);
@@ -127,8 +133,9 @@ t.test("a caller that has gone reads no more, but its writes go on", async (t) =
 t.test("a stream that waits for changes holds no memory", async (t) => {
   const api = await SimulatedEtcdApi.with(t, `a=${VALUE.slice(0, 10_000)}`);
   const memory = new Account(new GatewayMemory(), { sender: "", copies: 4 });
-  memory.isStream = true;
-  const watch = api.gateway.client.onBehalfOf({ memory }).watch({ key: "a", from: 2 });
+  const watch = api.gateway.client
+    .onBehalfOf({ memory: memory.reserve("last") })
+    .watch({ key: "a", from: 2 });
   t.teardown(() => watch.close());
   const events = watch[Symbol.asyncIterator]();
   await api.wait(events.next());
@@ -163,13 +170,54 @@ t.test("an etcd watch whose revision exceeds the limit is canceled as compacted"
   t.match((await api.wait(responses.next())).value, { canceled: true, compactRevision: 3 });
 });
 
+t.test("each etcd watch counts with its keys, and is refused if it has no room", async (t) => {
+  const { api, shared, call } = await withFullMemory(t);
+  const [input, ending] = [new PassThrough({ objectMode: true }), new AbortController()];
+  t.teardown(() => ending.abort());
+  const responses = watchService(api.gateway)
+    .Watch(input, { ...call(), signal: ending.signal })
+    [Symbol.asyncIterator]();
+  const ask = async (request: object) => {
+    input.write(sent("WatchRequest", request));
+    return (await api.wait(responses.next())).value;
+  };
+  const createRequest = { key: bytes("k".repeat(1_000)) };
+  t.equal((await ask({ createRequest })).canceled, undefined);
+  t.ok(shared.clientBytes > 2_000);
+  const others = shared.count(SHARED_BYTES_MAX);
+  t.match(await ask({ createRequest }), { canceled: true, cancelReason: /too many requests/ });
+  others[Symbol.dispose]();
+  await ask({ cancelRequest: { watchId: 0n } });
+  t.equal(shared.clientBytes, 0);
+});
+
+t.test("the tree of a usage report counts, and the report is refused if it has no room", async (t) => {
+  const { api, shared, open, client } = await withFullMemory(t);
+  const memory = open();
+  await api.wait(client(memory).usage({ keys: true }));
+  t.ok(shared.clientBytes > 0);
+  memory.close();
+  t.equal(shared.clientBytes, 0);
+  shared.count(SHARED_BYTES_MAX);
+  t.match(
+    await api.wait(
+      client()
+        .usage({ keys: true })
+        .catch((error) => error),
+    ),
+    {
+      failure: { code: "overloaded", retryable: true },
+    },
+  );
+});
+
 t.test("a response beyond the limit is refused at once", async (t) => {
   const { api, shared } = await withFullMemory(t);
   const memory = new Account(shared, { sender: "", copies: 4000 });
   t.match(
     await api.wait(
       api.gateway.client
-        .onBehalfOf({ memory })
+        .onBehalfOf({ memory: memory.answers })
         .get("large")
         .catch((error) => error.failure),
     ),

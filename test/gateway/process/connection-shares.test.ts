@@ -1,4 +1,5 @@
 import t from "tap";
+import { CLIENT_BYTES, SHARED_BYTES_MAX } from "../../../src/core/admission/gateway-memory.ts";
 import { connectionShares } from "../../../src/gateway/process/connection-shares.ts";
 import type { GatewayProcessSetup } from "../../../src/node/daemon/gateway-messages.ts";
 
@@ -11,4 +12,13 @@ t.test("the ports share the descriptors, and the etcd listener gets most of them
   t.strictSame(connectionShares({ etcd, http }, 1024), { metrics: 58, door: 761, http: 109 });
   t.strictSame(connectionShares({ etcd: undefined, http }, 1024), { metrics: 0, door: 0, http: 928 });
   t.strictSame(connectionShares({ etcd, http }, 64), { metrics: 4, door: 4, http: 4 });
+});
+
+t.test("the connections of one port leave a quarter of the memory", async (t) => {
+  for (const tls of [undefined, {}]) {
+    const shares = connectionShares({ etcd: { tls }, http: { tls } } as never);
+    const tlsBytes = tls ? CLIENT_BYTES.tls : 0;
+    t.ok(shares.http * (CLIENT_BYTES.httpConnection + tlsBytes) <= 0.75 * SHARED_BYTES_MAX);
+    t.ok(shares.door * (CLIENT_BYTES.etcdConnection + tlsBytes) <= 0.75 * SHARED_BYTES_MAX);
+  }
 });

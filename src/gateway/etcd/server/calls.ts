@@ -1,3 +1,4 @@
+import { CLIENT_BYTES } from "../../../core/admission/gateway-memory.ts";
 import type { MetricEntry } from "../../../core/base/metrics.ts";
 import { equalRights } from "../../../core/kv/access/rights.ts";
 import type { Fields } from "../../../system/etcd-protocol/codec.ts";
@@ -17,9 +18,12 @@ import type { FirstRevision } from "./first-revision.ts";
 import {
   CALLS_MAX,
   callsMaxFor,
+  hasReserve,
+  isLasting,
   MESSAGE_BYTES_MAX,
   NEARLY_FULL_SHARE,
   OPEN_MESSAGE_BYTES_MAX,
+  QUEUED_METHODS,
   STRANGER_CALLS_MAX,
 } from "./limits.ts";
 import { type CallContext, deadlineExceeded, OpenCall } from "./open-call.ts";
@@ -34,8 +38,6 @@ const STATUS_METHODS = new Set(["Status", "Alarm", "MemberList"]);
 const OPERATOR_SERVICES = new Set(["Maintenance", "Cluster", "Health", "Auth"]);
 /** Methods that etcd serves from local state. */
 const LOCAL_METHODS = new Set(["Watch", "Snapshot", "Hash", "HashKV", "Defragment"]);
-/** Unary methods that wait in a queue, for as long as it takes. */
-const QUEUED_METHODS = new Set(["Lock", "Campaign"]);
 /** Methods that require etcd's root role. */
 const ROOT_METHODS = new Set(["Compact", "Hash", "HashKV", "Defragment", "MoveLeader", "AuthStatus"]);
 /** How long the status reports a rejected member list request. Patroni repeats it every few seconds. */
@@ -148,6 +150,7 @@ export class Calls {
     const isJsonList = method.name === "MemberList" && exchange.isJson;
     try {
       const handler = this.#handlerOf(exchange);
+      if (!call.memory.admit("request", CLIENT_BYTES.request)) throw etcdError("overloaded");
       this.#sendAwayIfDue(exchange);
       // Only the node knows whether an unencrypted listener requires authentication.
       if (node.view === undefined) await node.look();
@@ -158,6 +161,11 @@ export class Calls {
       if (call.caller !== callers.stranger) this.authenticated.add(peer);
       if (!firstRevision.isSpent) await firstRevision.spend();
       if (call.isOver) return;
+      if (
+        isLasting(method) &&
+        !call.memory.admit(hasReserve(method) ? "connection" : "stream", CLIENT_BYTES.etcdStream)
+      )
+        throw etcdError("overloaded");
       const reader = exchange.reader(isOpen ? OPEN_MESSAGE_BYTES_MAX : MESSAGE_BYTES_MAX);
       const requests = method.streams === "both" ? call.requests(reader) : await call.request(reader);
       const isReport =

@@ -17,6 +17,13 @@ export interface RequestReader {
   next(): Buffer | undefined;
 }
 
+/** A part of a long response. */
+export interface Piece {
+  readonly bytes: Uint8Array;
+  /** The memory that this piece and the later ones take, if the earlier ones have been freed. */
+  readonly heldBytes?: number;
+}
+
 /** A call at the transport level: gRPC, or JSON over HTTP/1.1. */
 export interface HttpExchange {
   readonly method: Method<MessageName>;
@@ -42,7 +49,7 @@ export interface HttpExchange {
   readonly emptyRequest: unknown;
   encode(response: Fields): Parts;
   /** Like `encode`, for a long unary response: in pieces of about `PIECE_BYTES`. */
-  pieces(response: Fields): Iterator<Uint8Array, void>;
+  pieces(response: Fields): Iterator<Piece, void>;
   /** Sends a stream response. If it returns false, wait until `output` emits `drain`. */
   write(parts: Parts): boolean;
   /** Completes the call with a unary response, an error, or end of stream. */

@@ -10,6 +10,7 @@ import {
   decode,
   encodeParts,
   type Fields,
+  lengthOf,
   type MessageName,
   type Parts,
 } from "../../../system/etcd-protocol/codec.ts";
@@ -19,7 +20,7 @@ import { METHODS } from "../../../system/etcd-protocol/messages.generated.ts";
 import type { Method } from "../../../system/etcd-protocol/schema.ts";
 import type { Peer } from "./callers.ts";
 import type { Calls } from "./calls.ts";
-import { type HttpExchange, type RequestReader, timeoutMsOf } from "./exchange.ts";
+import { type HttpExchange, type Piece, type RequestReader, timeoutMsOf } from "./exchange.ts";
 import { PARTS_MAX } from "./limits.ts";
 
 const BY_PATH = new Map(METHODS.map((method) => [method.path, method]));
@@ -53,6 +54,19 @@ function statusOf({ code, message }: EtcdError): OutgoingHttpHeaders {
     Buffer.from(run).toString("hex").replaceAll(/../g, "%$&"),
   );
   return { "grpc-status": GRPC_CODES.indexOf(code), "grpc-message": text };
+}
+
+/** Consumes the parts from the end of the list, so that each can be freed once it is sent. */
+function* piecesOf(parts: Uint8Array[]): Generator<Piece, void> {
+  let heldBytes = lengthOf(parts);
+  for (let part = parts.pop(); part !== undefined; part = parts.pop()) {
+    for (let at = 0; at < part.length; at += PIECE_BYTES) {
+      // Writes complete in order, so the last piece can return the memory of all.
+      const bytes = at + PIECE_BYTES < part.length ? part.subarray(at, at + PIECE_BYTES) : tailOf(part, at);
+      yield { bytes, heldBytes };
+    }
+    heldBytes -= part.length;
+  }
 }
 
 class GrpcExchange implements HttpExchange {
@@ -103,11 +117,9 @@ class GrpcExchange implements HttpExchange {
     return encodeParts(this.method.response, response);
   }
 
-  *pieces(response: Fields): Generator<Uint8Array, void> {
-    for (const part of this.encode(response))
-      for (let at = 0; at < part.length; at += PIECE_BYTES)
-        // Writes complete in order, so the last piece can return the memory of all.
-        yield at + PIECE_BYTES < part.length ? part.subarray(at, at + PIECE_BYTES) : tailOf(part, at);
+  /** Not a generator, which would keep the whole response alive. */
+  pieces(response: Fields): Iterator<Piece, void> {
+    return piecesOf(this.encode(response).toReversed());
   }
 
   write(parts: Parts): boolean {

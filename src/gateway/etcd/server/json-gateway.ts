@@ -23,7 +23,7 @@ import { closeWithConnection } from "../../http-api/http/pipelining.ts";
 import { EXPOSITION_TYPE } from "../../http-api/monitoring/exposition.ts";
 import type { Peer } from "./callers.ts";
 import type { Calls } from "./calls.ts";
-import { type HttpExchange, type RequestReader, timeoutMsOf } from "./exchange.ts";
+import { type HttpExchange, type Piece, type RequestReader, timeoutMsOf } from "./exchange.ts";
 import { type HealthProblem, probe } from "./health.ts";
 import { PARTS_MAX, SMALL_MESSAGE_BYTES_MAX } from "./limits.ts";
 import { unimplemented } from "./unimplemented.ts";
@@ -169,16 +169,17 @@ class JsonExchange implements HttpExchange {
     return [Buffer.from(this.method.streams === "none" ? json : `{"result":${json}}\n`)];
   }
 
-  *pieces(response: Fields): Generator<Uint8Array, void> {
+  *pieces(response: Fields): Generator<Piece, void> {
     let text = "";
     for (const part of jsonParts(this.method.response, response)) {
       text += part;
       if (text.length < PIECE_BYTES) continue;
       const bytes = Buffer.from(text);
       text = "";
-      for (let at = 0; at < bytes.length; at += PIECE_BYTES) yield bytes.subarray(at, at + PIECE_BYTES);
+      for (let at = 0; at < bytes.length; at += PIECE_BYTES)
+        yield { bytes: bytes.subarray(at, at + PIECE_BYTES) };
     }
-    if (text !== "") yield Buffer.from(text);
+    if (text !== "") yield { bytes: Buffer.from(text) };
   }
 
   /** Some clients assume one response per chunk. */

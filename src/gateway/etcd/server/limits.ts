@@ -20,6 +20,14 @@ export function hasReserve(method: { readonly name: string }): boolean {
   return METHODS_WITH_RESERVE.has(method.name);
 }
 
+/** Unary methods that wait in a queue, for as long as it takes. */
+export const QUEUED_METHODS = new Set(["Lock", "Campaign"]);
+
+/** Whether a call stays open for as long as its client wishes. */
+export function isLasting({ name, streams }: { readonly name: string; readonly streams: string }): boolean {
+  return streams !== "none" || QUEUED_METHODS.has(name);
+}
+
 /** The effective `CALLS_MAX` for this method. */
 export function callsMaxFor(method: { readonly name: string }): number {
   return hasReserve(method) ? RESERVE_FACTOR * CALLS_MAX : CALLS_MAX;

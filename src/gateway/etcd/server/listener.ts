@@ -11,6 +11,7 @@ import {
 } from "node:http2";
 import { createServer, type Socket } from "node:net";
 import { createServer as createTlsServer, TLSSocket, type Server as TlsServer } from "node:tls";
+import { CLIENT_BYTES } from "../../../core/admission/gateway-memory.ts";
 import { type Intake, LISTEN_BACKLOG } from "../../../core/admission/intake.ts";
 import type { MetricEntry } from "../../../core/base/metrics.ts";
 import type { Address, Timers } from "../../../core/base/seams.ts";
@@ -131,13 +132,17 @@ export class Listener {
 
   #accept(socket: Socket): void {
     if (!this.#isAccepting) return void socket.resetAndDestroy();
-    if (this.#sockets.size >= this.#options.connectionsMax && !this.#makeRoom()) return void socket.destroy();
+    const { memory } = this.#intake;
+    const isFull = this.#sockets.size >= this.#options.connectionsMax || !memory.admits("connection");
+    if (isFull && !this.#makeRoom()) return void socket.destroy();
+    const counted = memory.count(CLIENT_BYTES.etcdConnection + (this.#tls ? CLIENT_BYTES.tls : 0));
     const ends = endsOf(socket);
     this.#sockets.add(socket);
     this.#strangers.set(ends, { socket });
     const opening = this.#timers.after(OPENING_MS, () => socket.destroy());
     socket.on("error", () => socket.destroy());
     socket.once("close", () => {
+      counted[Symbol.dispose]();
       opening.cancel();
       this.#sockets.delete(socket);
       if (this.#strangers.get(ends)?.socket === socket) this.#strangers.delete(ends);

@@ -1,5 +1,6 @@
 import { once, setMaxListeners } from "node:events";
-import { Account, PIECE_BYTES, PIECE_MS } from "../../../core/admission/gateway-memory.ts";
+import { Account, type Reservation } from "../../../core/admission/account.ts";
+import { PIECE_BYTES, PIECE_MS } from "../../../core/admission/gateway-memory.ts";
 import type { Intake, WorkKind } from "../../../core/admission/intake.ts";
 import type { Upload } from "../../../core/admission/uploads.ts";
 import { assert } from "../../../core/base/assert.ts";
@@ -14,10 +15,11 @@ import type { NodePort } from "../../port/node-port.ts";
 import type { CallCounts, MethodCounts } from "../metrics/call-counts.ts";
 import type { EtcdCall } from "../services/service.ts";
 import type { EtcdCaller } from "./callers.ts";
-import type { HttpExchange, RequestReader } from "./exchange.ts";
+import type { HttpExchange, Piece, RequestReader } from "./exchange.ts";
 import {
   BYTES_PER_CALL,
   hasReserve,
+  isLasting,
   RANGE_DELETE_MS,
   REQUEST_MS,
   SHORT_STALL_MS,
@@ -47,6 +49,7 @@ export class OpenCall implements EtcdCall, Requester {
   readonly deadlineMs: number | undefined;
   readonly memory: Account;
   caller: EtcdCaller;
+  readonly #answers: Reservation;
   readonly #context: CallContext;
   readonly #counts: MethodCounts;
   readonly #startMs: number;
@@ -75,6 +78,7 @@ export class OpenCall implements EtcdCall, Requester {
     const { timeoutMs } = exchange;
     this.deadlineMs = timeoutMs === undefined ? undefined : this.#startMs + timeoutMs;
     this.memory = new Account(context.intake.memory, this);
+    this.#answers = isLasting(exchange.method) ? this.memory.reserve("last") : this.memory.answers;
     const { output } = exchange;
     if (exchange.isBehind) {
       this.memory.stayBehind();
@@ -82,10 +86,10 @@ export class OpenCall implements EtcdCall, Requester {
     }
   }
 
-  /** gRPC sends the pages of a range as they are, and may copy other answers into their message. JSON adds base64 text. */
+  /** A range is sent page by page. gRPC may copy other answers into their message, and JSON adds base64 text. */
   get copies(): number {
-    if (this.exchange.isJson) return this.isStream ? 4 : 3;
-    return this.hasOwnLimit ? 1 : 2;
+    if (this.hasOwnLimit) return 1;
+    return this.exchange.isJson ? (this.isStream ? 4 : 3) : 2;
   }
 
   get hasOwnLimit(): boolean {
@@ -161,7 +165,7 @@ export class OpenCall implements EtcdCall, Requester {
       requester: this,
       rights: this.caller.rights,
       source: this.source,
-      memory: this.memory,
+      memory: this.#answers,
     };
   }
 
@@ -231,14 +235,12 @@ export class OpenCall implements EtcdCall, Requester {
     const parts = await this.#encodeWhenDue(response);
     if (parts === undefined || this.#isOver) return;
     this.#hasResponded = true;
-    if (!this.exchange.write(parts)) {
-      this.#awaitReader(lengthOf(parts));
-      await once(this.exchange.output, "drain", { signal: this.signal }).catch(() => undefined);
-      if (this.#isOver) return;
-      this.#sendingMs = undefined;
-    }
-    // The fragments of a batch share its memory.
-    if (response["fragment"] !== true) this.memory.release();
+    if (this.exchange.write(parts)) return;
+    this.#awaitReader(lengthOf(parts), lengthOf(parts));
+    await once(this.exchange.output, "drain", { signal: this.signal }).catch(() => undefined);
+    if (this.#isOver) return;
+    this.#sendingMs = undefined;
+    this.memory.setUnsent(0);
   }
 
   /** Completes the call if still open. */
@@ -249,31 +251,33 @@ export class OpenCall implements EtcdCall, Requester {
       return this.#endInPieces(this.exchange.pieces(last));
     const encoded = isResponse ? this.#encode(last) : last;
     this.#stop(last instanceof EtcdError ? last.code : "OK");
-    if (Array.isArray(encoded)) this.memory.holdAtLeast(lengthOf(encoded));
-    else if (this.#sendingMs === undefined) this.memory.release();
+    if (Array.isArray(encoded)) this.memory.setUnsent(lengthOf(encoded));
+    this.#answers[Symbol.dispose]();
     this.#hasResponded ||= !(last instanceof EtcdError);
     this.#sendingMs ??= this.#context.clock.nowMs();
     this.exchange.end(encoded);
   }
 
   /** Encodes each piece of a long response once the client has read the previous one. */
-  #endInPieces(pieces: Iterator<Uint8Array, void>): void {
+  #endInPieces(pieces: Iterator<Piece, void>): void {
     this.#stop("OK");
     this.#hasResponded = true;
     const { exchange } = this;
     const write = (): void => {
       for (let piece = pieces.next(); !piece.done; piece = pieces.next()) {
-        this.#counts.sentBytes += piece.value.length;
-        this.#awaitReader(piece.value.length);
-        if (!exchange.write([piece.value])) return void exchange.output.once("drain", write);
+        const { bytes, heldBytes } = piece.value;
+        this.#counts.sentBytes += bytes.length;
+        this.#awaitReader(bytes.length, heldBytes ?? this.memory.heldBytes);
+        this.#answers[Symbol.dispose]();
+        if (!exchange.write([bytes])) return void exchange.output.once("drain", write);
       }
       exchange.end(undefined);
     };
     write();
   }
 
-  #awaitReader(bytes: number): void {
-    this.memory.holdAtLeast(bytes);
+  #awaitReader(bytes: number, heldBytes: number): void {
+    this.memory.setUnsent(heldBytes);
     this.#unreadBytes = bytes;
     this.#sendingMs = this.#context.clock.nowMs();
   }

@@ -3,7 +3,7 @@ import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import type { HashKVResponse } from "../../../system/etcd-protocol/messages.generated.ts";
 import { checkRevision, readable } from "./floor.ts";
 import type { EtcdCall } from "./service.ts";
-import { ALL, View } from "./view.ts";
+import { View } from "./view.ts";
 
 /**
  * Hashes this member's keys at a revision, or at the current one if it is below 1. etcd also hashes the history, in its
@@ -16,10 +16,9 @@ export async function hashKeys(wanted: number, call: EtcdCall): Promise<HashKVRe
   const revision = wanted > 0 ? wanted : revisions.revision;
   const view = new View(call, [{ start: EMPTY_BYTES, end: undefined, revision }]);
   const hash = createHash("sha256");
-  for await (const { kvs } of view.pages({ limit: ALL, keysOnly: false })) {
+  for await (const { kvs } of view.scan(false)) {
     call.signal.throwIfAborted();
     hash.update(kvs);
-    call.memory.release();
   }
   return {
     header: call.header(revisions.revision),

@@ -27,7 +27,6 @@ export interface QueueApi extends EtcdApi {
 
 /** The queue of a lock or election, for one call. */
 export function queueOf(name: Uint8Array, api: EtcdApi, call: EtcdCall): LockQueue {
-  call.memory.isStream = true;
   return new LockQueue(queueKeys(name, true), storeOf(api, call));
 }
 
@@ -98,7 +97,7 @@ function storeOf(api: EtcdApi, call: ViewCall): QueueStore {
     async *changes({ start, end }, first, signal) {
       for (let [from, skip] = [first, 0]; !signal.aborted;) {
         const page = await port
-          .with({ rights, signal, memory: call.memory })
+          .with({ rights, signal, memory: call.options.memory })
           .follow({ start, end, previous: false, waits: true, from, skip });
         for (const [index, { key, revision, isPut, event }] of page.changes.entries()) {
           const kv = isPut ? decode("Event", event).kv : undefined;

@@ -47,7 +47,6 @@ export async function* rangeParts(
   // etcd accepts a target without an order, and sorts by it.
   if (!isInKeyOrder(request) || request.countOnly) {
     const selection = await range(request, call, lists);
-    call.memory.keep();
     return yield* partsOf(selection).map((rangeResponse) => ({ rangeResponse }));
   }
   const { view, revision, rememberRest } = await open(request, call, lists, PART_BYTES);

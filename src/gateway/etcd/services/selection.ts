@@ -105,7 +105,7 @@ async function bestKeys(
     bytes += bytesOf(page);
     if (kvs.length > wanted) bytes -= bytesOf(sorted(kvs, order).splice(wanted));
     if (bytes > SORTED_BYTES_MAX) throw tooLarge("a sorted or filtered range", SORTED_BYTES_MAX);
-    call.memory.charge(Math.max(0, bytes - heldBytes));
+    call.memory.answers.charge(Math.max(0, bytes - heldBytes));
     heldBytes = Math.max(heldBytes, bytes);
     isCut = order === undefined && kvs.length === wanted;
     if (isCut) break;

@@ -1,4 +1,4 @@
-import type { Account } from "../../../core/admission/gateway-memory.ts";
+import type { Account } from "../../../core/admission/account.ts";
 import type { Clock, Timers } from "../../../core/base/seams.ts";
 import type { Rights } from "../../../core/kv/access/rights.ts";
 import type { Consistency } from "../../../core/wire/request-messages.ts";
@@ -36,7 +36,7 @@ export interface EtcdCall {
   /** The consistency level for reads that etcd serves from local state. No leader is required. */
   readonly serializable: Consistency;
   header(revision: number): ResponseHeader;
-  /** Counts the answers that `port` receives, until the next response is sent. A method releases what it drops earlier. */
+  /** Counts the answers that `port` receives. For a stream or a queue, each replaces the previous one. */
   readonly memory: Account;
 }
 

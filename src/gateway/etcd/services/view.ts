@@ -1,3 +1,4 @@
+import type { Reservation } from "../../../core/admission/account.ts";
 import { assert, present } from "../../../core/base/assert.ts";
 import { compareBytes, keyAfter } from "../../../core/base/bytes.ts";
 import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../../core/base/limits.ts";
@@ -81,11 +82,11 @@ export class View {
   }
 
   /** The next page that has keys, in ascending order. Always pass the reading for which a first page was read. */
-  async next(reading: Reading): Promise<Page | undefined> {
+  async next(reading: Reading, memory = this.#call.options.memory): Promise<Page | undefined> {
     while (!this.isDone(reading)) {
       const part = present(this.#rest.shift(), "a part is left");
       const rest = { ...reading, limit: reading.limit - this.seen };
-      const page = this.#unread ?? (await this.#read(pageOf(part, rest), part.revision));
+      const page = this.#unread ?? (await this.#read(pageOf(part, rest), part.revision, memory));
       this.#unread = undefined;
       assert(
         page.count > 0 ? compareBytes(page.lastKey, part.start) >= 0 : !page.more,
@@ -100,16 +101,19 @@ export class View {
     return undefined;
   }
 
-  async *pages(reading: Reading): AsyncGenerator<Page> {
-    for (let page = await this.next(reading); page; page = await this.next(reading)) yield page;
+  async *pages(reading: Reading, memory?: Reservation): AsyncGenerator<Page> {
+    for (let page = await this.next(reading, memory); page; page = await this.next(reading, memory))
+      yield page;
   }
 
   /** Iterates over all keys, page by page. A caller that keeps them must count them. */
+  async *scan(keysOnly: boolean): AsyncGenerator<Page> {
+    using memory = this.#call.memory.reserve("last");
+    yield* this.pages({ limit: ALL, keysOnly }, memory);
+  }
+
   async *records(keysOnly: boolean): AsyncGenerator<readonly KeyValue[]> {
-    for await (const page of this.pages({ limit: ALL, keysOnly })) {
-      yield recordsOf(page);
-      this.#call.memory.release(page.kvs.length);
-    }
+    for await (const page of this.scan(keysOnly)) yield recordsOf(page);
   }
 
   async count(): Promise<number> {
@@ -129,9 +133,13 @@ export class View {
   }
 
   /** A known revision needs no quorum. */
-  #read(page: ReturnType<typeof pageOf>, revision: number): Promise<Page> {
+  #read(
+    page: ReturnType<typeof pageOf>,
+    revision: number,
+    memory = this.#call.options.memory,
+  ): Promise<Page> {
     const consistency = { level: "stale", minRevision: revision } as const;
-    return this.#call.port.read({ ...page, revision, consistency });
+    return this.#call.port.with({ memory }).read({ ...page, revision, consistency });
   }
 }
 

@@ -49,7 +49,7 @@ export function refuseEndedStream(headers: IncomingHttpHeaders): void {
   throw new HttpError(410, id.slice(ENDED.length, 40), message);
 }
 
-/** Streams events. They must end once `Context.ended` fires, and not before. Rejects if they fail before the first one. */
+/** Streams events. They must end once the signal of `Context.lasting` fires, and not before. Rejects if they fail before the first one. */
 export async function eventStream(events: AsyncIterator<ServerEvent>, timers: Timers): Promise<Answer> {
   const next = withHeartbeats(events, timers);
   let hasEnded = false;

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { Client } from "../../../client/client.ts";
 import type { FencedOptions, ReadLevel, ReadOptions, RequestOptions } from "../../../client/options.ts";
-import type { Account } from "../../../core/admission/gateway-memory.ts";
+import type { Account } from "../../../core/admission/account.ts";
 import type { Bounds } from "../../../core/base/bounds.ts";
 import type { Clock, Timers } from "../../../core/base/seams.ts";
 import type { KeyAccess } from "../../../core/kv/access/key-access.ts";
@@ -94,7 +94,7 @@ export interface Context {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly bounds: Bounds;
-  /** Counts the answers that `client` receives. A handler that keeps only the last one sets `isStream`. */
+  /** Counts the answers that `client` receives. */
   readonly memory: Account;
   readonly timing: RequestOptions;
   /** Common write options: the timeout, the request ID from Idempotency-Key, and the fence from Kvd-Fence. */
@@ -103,8 +103,15 @@ export interface Context {
   readonly read: (byDefault: ReadLevel) => ReadOptions;
   /** Fires when the response is sent or the client disconnects. */
   readonly gone: AbortSignal;
-  /** Creates a signal for long-running work. It also fires when the gateway stops or the principal is revoked. */
-  readonly ended: () => AbortSignal;
+  /** Begins long-running work. Throws a 503 if the gateway has no memory for it. */
+  readonly lasting: () => Lasting;
+}
+
+export interface Lasting {
+  /** For work that is done with an answer whenever it asks for another. */
+  readonly client: Client;
+  /** Like `gone`, but also fires when the gateway stops or the principal is revoked. */
+  readonly signal: AbortSignal;
 }
 
 export type AnswerBody =

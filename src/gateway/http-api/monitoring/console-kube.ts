@@ -51,8 +51,8 @@ export function consoleKubeRoutes(report: KubeReporter): readonly Route[] {
       document: { tag: "console", summary: "Used by the web console.", replies: {} },
       plan: (input) => ({
         touches: [{ access, start, end: prefixEnd(start) }],
-        act: async ({ rights, source, ended }) => {
-          const made = await report(requestOf(input), { rights, source }, ended());
+        act: async ({ rights, source, lasting }) => {
+          const made = await report(requestOf(input), { rights, source }, lasting().signal);
           return plainJson(made, { "Cache-Control": "no-store" });
         },
       }),

@@ -2,7 +2,7 @@ import { requestOptionsOf } from "../../../client/arguments/deadline.ts";
 import type { Claim } from "../../../client/replies.ts";
 import { hasCode } from "../../../core/base/errors.ts";
 import { HttpError } from "../http/http-error.ts";
-import type { Context } from "../http/route.ts";
+import type { Context, Lasting } from "../http/route.ts";
 
 /** The timeout for revoking a lease whose id never reached the caller. */
 const REVOKE_MS = 2_000;
@@ -19,29 +19,31 @@ export interface Wanted {
   readonly waitMs: number;
 }
 
+type Claiming = Context & Lasting;
+
 /** Acquires the lock. Throws a 409 if it is still held when the wait times out. */
-export async function claim(context: Context, wanted: Wanted): Promise<Claim> {
-  const { lockLease } = wanted;
+export async function claim(request: Context, wanted: Wanted): Promise<Claim> {
+  const { lockLease, waitMs } = wanted;
+  const context = { ...request, ...(waitMs > 0 ? request.lasting() : { signal: request.gone }) };
   const claimed =
     lockLease.kind === "lease"
       ? await claimFor(context, wanted, lockLease.leaseId)
       : await claimByGrants(context, wanted, lockLease.ttlMs);
   if (claimed !== undefined) return claimed;
-  const waited = wanted.waitMs === 0 ? "" : `, even after waiting ${wanted.waitMs} ms`;
+  const waited = waitMs === 0 ? "" : `, even after waiting ${waitMs} ms`;
   throw new HttpError(409, "lock_held", `it is held by another client${waited}`, { retryable: true });
 }
 
 function claimFor(
-  { client, change, ended, memory }: Context,
+  { client, change, signal }: Claiming,
   { name, value, waitMs }: Wanted,
   leaseId: number,
 ): Promise<Claim | undefined> {
-  memory.isStream = true;
-  return client.claimLock(name, leaseId, { ...requestOptionsOf(change), value, waitMs, signal: ended() });
+  return client.claimLock(name, leaseId, { ...requestOptionsOf(change), value, waitMs, signal });
 }
 
 /** A lease can expire during an outage. The caller never saw this one, so queue again for the rest of the wait. */
-async function claimByGrants(context: Context, wanted: Wanted, ttlMs: number): Promise<Claim | undefined> {
+async function claimByGrants(context: Claiming, wanted: Wanted, ttlMs: number): Promise<Claim | undefined> {
   const endMs = context.clock.nowMs() + wanted.waitMs;
   for (let { waitMs } = wanted; ; waitMs = Math.max(0, Math.ceil(endMs - context.clock.nowMs()))) {
     try {
@@ -56,7 +58,7 @@ async function claimByGrants(context: Context, wanted: Wanted, ttlMs: number): P
  * Acquires the lock with a new lease. The client learns the lease only from the response, so it is kept alive here, and
  * revoked if the lock is not acquired.
  */
-async function claimByGrant(context: Context, wanted: Wanted, ttlMs: number): Promise<Claim | undefined> {
+async function claimByGrant(context: Claiming, wanted: Wanted, ttlMs: number): Promise<Claim | undefined> {
   const { client, change, gone } = context;
   const { leaseId } = await client.grantLease({ ...change, ttlMs });
   let isTold = false;
@@ -69,7 +71,11 @@ async function claimByGrant(context: Context, wanted: Wanted, ttlMs: number): Pr
   }
 }
 
-async function claimWhileHeld(context: Context, wanted: Wanted, leaseId: number): Promise<Claim | undefined> {
+async function claimWhileHeld(
+  context: Claiming,
+  wanted: Wanted,
+  leaseId: number,
+): Promise<Claim | undefined> {
   const { client, change } = context;
   const held = await client.holdLease(leaseId);
   try {

@@ -21,8 +21,9 @@ export function seen(holder: Holder | undefined): Readonly<Record<string, unknow
  * Streams the holder and its changes. A reconnect also begins with the current holder, because the client may have discarded
  * what it knew at the `reset`.
  */
-export function observed({ client, ended, timers }: Context, name: Uint8Array): Promise<Answer> {
-  const holders = client.observe(name, { signal: ended(), onOutage: endOnOutage });
+export function observed({ lasting, timers }: Context, name: Uint8Array): Promise<Answer> {
+  const { client, signal } = lasting();
+  const holders = client.observe(name, { signal, onOutage: endOnOutage });
   const events = mapped(holders, (holder) => ({
     kind: "holder",
     id: `${holder?.token ?? 0}`,

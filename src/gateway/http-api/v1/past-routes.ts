@@ -258,9 +258,9 @@ function planRestore(input: Input): Plan {
   };
   return {
     touches: [{ access: method === "POST" ? "write" : "read", start: keys.start, end: keys.end }],
-    act: async ({ client, rights, timing, ended, memory }) => {
-      memory.isStream = true;
-      const restore = await client.restore({ ...options, ...timing, signal: ended() });
+    act: async ({ rights, timing, lasting }) => {
+      const { client, signal } = lasting();
+      const restore = await client.restore({ ...options, ...timing, signal });
       // Every key of Kubernetes begins with a slash.
       const hasSlashKeys = (keys.start[0] ?? 0) <= SLASH && (keys.end?.[0] ?? SLASH) >= SLASH;
       if (hasSlashKeys && !query.flag("force"))

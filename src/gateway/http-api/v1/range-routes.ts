@@ -203,16 +203,12 @@ async function counted({ client }: Context, options: CountOptions): Promise<Answ
 }
 
 /** Streams one line per record, all of one revision. Each page is fetched once the previous one has been consumed. */
-async function streamed(
-  { client, gone, ended }: Context,
-  options: RangeOptions,
-  limit: number,
-): Promise<Answer> {
+async function streamed({ gone, lasting }: Context, options: RangeOptions, limit: number): Promise<Answer> {
+  const { client, signal } = lasting();
   const rest = client.pages({ ...options, limit: Math.min(limit, PAGE_KEYS) });
   // Errors before the first line can still set the HTTP status.
   const first = present((await rest.next()).value ?? undefined, "a range has a page");
   const pages = startingWith(first, rest);
-  const signal = ended();
   let left = limit;
   const next = async (): Promise<string | undefined> => {
     if (left <= 0 || gone.aborted) return undefined;

@@ -65,9 +65,9 @@ function plan({ query }: Input): Plan {
   };
   return {
     touches: [{ access: "read", start: prefix, end: prefixEnd(prefix) }],
-    act: async ({ client, read, ended, memory }) => {
-      memory.isStream = true;
-      const reply = await client.usage({ ...read("linearizable"), ...options, signal: ended() });
+    act: async ({ read, lasting }) => {
+      const { client, signal } = lasting();
+      const reply = await client.usage({ ...read("linearizable"), ...options, signal });
       return json(entryJson(reply), reply);
     },
   };

@@ -99,18 +99,20 @@ function planWatch(input: Input): Plan {
   const withPrevious = query.flag("prev");
   const waitMs = query.duration("wait", WAIT_MS_MAX) ?? WAIT_MS;
   const type = preferredType(headers.accept, JSON_MEDIA_TYPE, EVENTS_TYPE, LINES_TYPE);
-  if ((type === EVENTS_TYPE || type === LINES_TYPE) && query.text("wait") !== undefined)
-    throw badRequest("wait applies only to long polling");
+  const isStream = type === EVENTS_TYPE || type === LINES_TYPE;
+  if (isStream && query.text("wait") !== undefined) throw badRequest("wait applies only to long polling");
   return {
     touches: [{ access: "read", start: interval.start, end: interval.end }],
     act: async (context) => {
-      const watch = context.client.watch({
+      const { client, signal } = context.lasting();
+      // A poll keeps all its pages.
+      const watch = (isStream ? client : context.client).watch({
         ...intervalOptions(interval),
         ...start,
         ...(context.change.timeoutMs === undefined ? {} : { timeoutMs: context.change.timeoutMs }),
         previous: withPrevious,
         progress: true,
-        signal: context.ended(),
+        signal,
         onOutage: endOnOutage,
       });
       const wanted = { watch, withPrevious };

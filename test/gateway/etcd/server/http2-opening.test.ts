@@ -44,6 +44,15 @@ t.test(
   },
 );
 
+t.test("an opened connection has no listener that keeps its first frames", async (t) => {
+  const socket = new Duplex({ read: () => {}, write: (_chunk, _encoding, done) => done() });
+  t.teardown(() => socket.destroy());
+  socket.push(Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
+  socket.push(Buffer.from("000006040000000000000200000000000000040100000000", "hex"));
+  await new Promise((resolve) => openHttp2(socket as Socket, new SystemTimers(), resolve));
+  t.same([socket.listenerCount("close"), socket.listenerCount("readable")], [0, 0]);
+});
+
 t.test("Node gets the connection only after the etcd listener's own writes have ended", async (t) => {
   const slow = new Duplex({ read: () => {}, write: (_chunk, _encoding, done) => void setImmediate(done) });
   t.teardown(() => slow.destroy());

@@ -27,7 +27,7 @@ async function openLists(t: Test, count: number, { values = 2, isCounted = true 
       const { kvs } = etcdPage(
         Array.from({ length: values }, (_, key) => ({ key: Uint8Array.of(key), record: RECORD })),
       );
-      if (isCounted) call.memory.charge(kvs.length);
+      if (isCounted) call.memory.answers.charge(kvs.length);
       lent.push(kvs);
       return kvs;
     });

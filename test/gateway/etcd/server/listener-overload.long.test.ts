@@ -2,11 +2,12 @@ import { EventEmitter, once } from "node:events";
 import { type ClientHttp2Session, connect, constants } from "node:http2";
 import { setImmediate } from "node:timers/promises";
 import t from "tap";
+import { Account } from "../../../../src/core/admission/account.ts";
 import {
-  Account,
   PIECE_BYTES,
   REQUEST_BYTES_MAX,
   RESPONSE_BYTES_MAX,
+  SHARED_BYTES_MAX,
 } from "../../../../src/core/admission/gateway-memory.ts";
 import { CAPACITY_BYTES } from "../../../../src/core/admission/uploads.ts";
 import { DEFAULT_TIMEOUT_MS } from "../../../../src/core/base/limits.ts";
@@ -155,8 +156,8 @@ t.test("when memory is wanted, the listener soon drops stalled calls, and keeps 
   calls.sweep();
   await etcd.call("KV.Put", {});
   t.equal(world.calls[1]?.signal.aborted, false, "it waits long while it has capacity");
-  idle.memory.charge(RESPONSE_BYTES_MAX);
-  new Account(intake.memory, { sender: "", copies: 1 }).wait(2 ** 20, () => undefined);
+  idle.memory.answers.charge(RESPONSE_BYTES_MAX);
+  new Account(intake.memory, { sender: "", copies: 1 }).answers.wait(2 ** 21, () => undefined);
   await until("the stalled stream is dropped", async () => {
     world.nowMs += SHORT_STALL_MS / 2;
     calls.sweep();
@@ -166,14 +167,54 @@ t.test("when memory is wanted, the listener soon drops stalled calls, and keeps 
   t.equal(idle.signal.aborted, false);
 });
 
+t.test("once clients fill the memory, new streams are refused, but not reads or renewals", async (t) => {
+  const { etcd, intake, isIdle } = await openEtcdApi(t);
+  const first = async (method: "Watch.Watch" | "Lease.LeaseKeepAlive", request: object) => {
+    const stream = etcd.stream(method);
+    stream.send(request);
+    return stream[Symbol.asyncIterator]()
+      .next()
+      .finally(() => stream.cancel());
+  };
+  await etcd.call("KV.Put", {});
+  await isIdle();
+  const connectionBytes = intake.memory.clientBytes;
+  t.ok(connectionBytes > 0, "a connection counts");
+  const others = intake.memory.count(SHARED_BYTES_MAX);
+  await t.rejects(first("Watch.Watch", { createRequest: {} }), { code: "Unavailable" });
+  t.match(await first("Lease.LeaseKeepAlive", { ID: 7n }), { value: { TTL: 5 } });
+  await t.resolves(etcd.call("KV.Put", {}));
+  others[Symbol.dispose]();
+  await isIdle();
+  t.equal(intake.memory.clientBytes, connectionBytes);
+});
+
+t.test("the pages of a long response stop counting as they are sent", async (t) => {
+  const { etcd, services, intake } = await openEtcdApi(t);
+  const page = encode("RangeResponse", { kvs: [{ value: Buffer.alloc(2 ** 20) }] });
+  const seen = new Set<number>();
+  const Range = async (_: unknown, { memory }: EtcdCall) => {
+    memory.answers.charge(8 * page.length);
+    const setUnsent = memory.setUnsent.bind(memory);
+    memory.setUnsent = (bytes) => {
+      setUnsent(bytes);
+      seen.add(Math.round(intake.memory.heldBytes / 2 ** 20));
+    };
+    return { encoded: Array.from({ length: 8 }, () => page) };
+  };
+  Object.assign(services.KV ?? {}, { Range });
+  t.equal((await etcd.call("KV.Range", {})).kvs.length, 8);
+  t.same([...seen], [8, 7, 6, 5, 4, 3, 2, 1]);
+});
+
 t.test("a slow response is kept while its connection is busy with others", async (t) => {
   const { etcd, world, calls, intake, services, metric } = await openEtcdApi(t);
   Object.assign(services.KV ?? {}, { Range: async () => ({ kvs: [{ value: Buffer.alloc(PIECE_BYTES) }] }) });
   etcd.stream("Watch.Watch").send({ createRequest: { key: Buffer.from("flood") } });
   await until("the stream waits", async () => metric("held_bytes")! > 2 ** 20);
   const { sender, signal } = world.calls[0] as OpenCall;
-  new Account(intake.memory, { sender, copies: 1 }).charge(RESPONSE_BYTES_MAX);
-  new Account(intake.memory, { sender, copies: 1 }).wait(2 ** 20, () => undefined);
+  new Account(intake.memory, { sender, copies: 1 }).answers.charge(RESPONSE_BYTES_MAX);
+  new Account(intake.memory, { sender, copies: 1 }).answers.wait(2 ** 21, () => undefined);
   for (let round = 0; round < 5; round++) {
     await etcd.call("KV.Range", {});
     world.nowMs += SHORT_STALL_MS;
@@ -203,7 +244,7 @@ t.test("a long response is sent in pieces, as gRPC and as JSON, and the same as 
     responses: [{ responseRange: list }, { responsePut: { header: {} } }, { responseTxn: {} }],
   };
   const Txn = async (_: unknown, { memory }: EtcdCall) => {
-    memory.charge(1_500_000);
+    memory.answers.charge(1_500_000);
     return response;
   };
   Object.assign(services.KV ?? {}, { Txn });

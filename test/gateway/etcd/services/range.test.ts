@@ -1,6 +1,7 @@
 import { Readable } from "node:stream";
 import t from "tap";
-import { Account, GatewayMemory } from "../../../../src/core/admission/gateway-memory.ts";
+import { Account } from "../../../../src/core/admission/account.ts";
+import { GatewayMemory } from "../../../../src/core/admission/gateway-memory.ts";
 import { rightsOf } from "../../../../src/core/kv/access/rights.ts";
 import type { Page } from "../../../../src/core/wire/port-codec.ts";
 import { ListCounts } from "../../../../src/gateway/etcd/services/list-counts.ts";

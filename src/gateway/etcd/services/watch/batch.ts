@@ -1,3 +1,4 @@
+import type { Reservation } from "../../../../core/admission/account.ts";
 import type { Bounds } from "../../../../core/base/bounds.ts";
 import { failure, hasCode, KvdError } from "../../../../core/base/errors.ts";
 import type { Timers } from "../../../../core/base/seams.ts";
@@ -38,6 +39,7 @@ export function recentBatch(
 
 interface PastSource {
   readonly call: EtcdCall;
+  readonly memory: Reservation;
   readonly timers: Timers;
   readonly revisionBytesMax: number;
 }
@@ -48,14 +50,14 @@ export async function pastBatch(
   upTo: number,
   source: PastSource,
 ): Promise<WatchBatch> {
-  const { call, timers, revisionBytesMax } = source;
+  const { call, memory, timers, revisionBytesMax } = source;
   const { port, signal } = call;
   const { scope, next: from } = cursor;
   const changes: EtcdChange[] = [];
   let bytes = 0;
   for (let skip = 0; ;) {
     const page = await port
-      .with({ signal })
+      .with({ signal, memory })
       .follow({ ...scope, from, skip, waits: false })
       .catch((error: unknown) => {
         // With its copies, a revision can exceed the limit of a response first.

@@ -1,3 +1,5 @@
+import type { Reservation } from "../../../../core/admission/account.ts";
+import { CLIENT_BYTES } from "../../../../core/admission/gateway-memory.ts";
 import { assert } from "../../../../core/base/assert.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import { pauseForOutage, throughOutages } from "../../../../core/calls/outages.ts";
@@ -41,6 +43,7 @@ interface Watch
   extends Pick<Creation, "floor" | "filters" | "fragment" | "progressNotify" | "startRevision"> {
   readonly id: bigint;
   readonly cursor: Cursor;
+  readonly memory: Disposable;
   /** The store's revision when the watch was created. */
   readonly createdAt: number;
   /** Whether the watch has been idle since the last progress notification tick. */
@@ -140,10 +143,16 @@ export class WatchStream {
       yield { header, watchId: id, created: true };
       return yield { header, watchId: id, canceled: true, compactRevision: oldest };
     }
+    // The cursor has the keys a second time, as text.
+    const keyBytes = 2 * (scope.start.length + (scope.end?.length ?? 0));
+    const memory = this.#call.memory.admit("stream", CLIENT_BYTES.etcdWatch + keyBytes);
+    if (memory === undefined)
+      return yield { ...refused, cancelReason: reasonOf(etcdError("tooManyRequests")) };
     const cursor = new Cursor(scope, startRevision || revision + 1, () => this.#markDue(watch));
     const watch = {
       id,
       cursor,
+      memory,
       floor,
       filters,
       fragment,
@@ -176,6 +185,7 @@ export class WatchStream {
   }
 
   #cancel(watch: Watch, why: Pick<Response, "compactRevision" | "cancelReason">): Response {
+    watch.memory[Symbol.dispose]();
     this.#watches.delete(watch.id);
     this.#due.delete(watch);
     this.#feeds.remove(watch.cursor);
@@ -206,26 +216,28 @@ export class WatchStream {
       yield* this.#sendBatch(watch, upTo);
     } finally {
       catchUps.delete(cursor);
-      this.#call.memory.release();
     }
   }
 
   async *#sendBatch(watch: Watch, upTo: number): Responses {
     const { cursor } = watch;
+    using memory = this.#call.memory.reserve();
     const source = {
       call: this.#call,
+      memory,
       timers: this.#api.timers,
       revisionBytesMax: this.#limits.revisionBytesMax,
     };
     const read = this.#feeds.catchUps.has(cursor) ? catchUpBatch : pastBatch;
-    let recent = this.#takeRecent(cursor, upTo, 0);
+    let recent = this.#takeRecent(cursor, upTo, memory);
     while (typeof recent === "number") {
       const bytes = recent;
-      await new Promise<void>((resolve) => this.#call.memory.wait(bytes, resolve));
+      using reserved = this.#call.memory.reserve();
+      await new Promise<void>((resolve) => reserved.wait(bytes, resolve));
       if (this.#call.signal.aborted) return;
       // The cursor may have failed, or moved to another feed.
       if (cursor.failure !== undefined || this.#feeds.of(cursor).revision < upTo) return this.#markDue(watch);
-      recent = this.#takeRecent(cursor, upTo, bytes);
+      recent = this.#takeRecent(cursor, upTo, memory, reserved);
     }
     const batch = recent ?? (await read(cursor, upTo, source).catch(asKvdError));
     if (this.#call.signal.aborted) return;
@@ -244,14 +256,16 @@ export class WatchStream {
    * The next batch, if the feed has it. Each stream encodes its own copy. If that has no room, the result is its size, so
    * that a waiting stream keeps no changes alive.
    */
-  #takeRecent(cursor: Cursor, upTo: number, reservedBytes: number): WatchBatch | number | undefined {
-    const { memory } = this.#call;
+  #takeRecent(
+    cursor: Cursor,
+    upTo: number,
+    memory: Reservation,
+    reserved?: Reservation,
+  ): WatchBatch | number | undefined {
     const batch = recentBatch(cursor, this.#feeds.of(cursor), upTo, this.#api.port.bounds);
     const bytes =
       batch?.changes.reduce((sum, change) => sum + changeBytes(change, cursor.scope.previous), 0) ?? 0;
-    if (memory.take(bytes, reservedBytes)) return batch;
-    memory.release(reservedBytes);
-    return bytes;
+    return memory.take(bytes, reserved) ? batch : bytes;
   }
 
   *#events(watch: Watch, all: readonly EtcdChange[]): Generator<Response, void, undefined> {
