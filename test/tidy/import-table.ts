@@ -267,15 +267,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   import: {
     parts: ["base", "kv", "client", "text", "files"],
-    outside: [
-      "dotenv",
-      "papaparse",
-      "properties-file/parser",
-      "strip-json-comments",
-      "yaml",
-      "zod",
-      "node:crypto",
-    ],
+    outside: ["dotenv", "properties-file/parser", "yaml", "zod", "node:crypto"],
   },
   apply: { parts: ["base", "kv", "wire", "client", "text"], outside: ["node:*"] },
   processes: { parts: ["base", "io"], outside: ["node:*"] },

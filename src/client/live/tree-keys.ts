@@ -1,4 +1,4 @@
-// The mapping between a tree of settings and the keys below a prefix, in both directions.
+// The mapping between a tree of settings and the keys below a prefix.
 //
 //   db: {host: a}          db/host is "a"
 //   labels: {app/id: x}    labels/app~1id is "x": a slash in a name is escaped, as in a JSON Pointer
@@ -6,19 +6,11 @@
 //   password: null         no key
 
 import { utf8Text } from "../../core/base/text/utf8.ts";
-import type { Json } from "../../core/kv/arguments/json-text.ts";
 import { shownKey } from "../../core/kv/key-text.ts";
 import { misuse } from "../arguments/misuse.ts";
 import type { Item } from "../watches/states.ts";
 
 type Folder = Record<string, unknown>;
-
-/** What a tree says about a name below the prefix. */
-export type Leaf =
-  | { readonly kind: "value"; readonly name: string; readonly json: Json }
-  | { readonly kind: "emptyMap"; readonly name: string }
-  /** No key is at or below this name, except those of later leaves. */
-  | { readonly kind: "cleared"; readonly name: string };
 
 /** Without a separator at its end, the prefix `app` would also have the keys of `apple/`. */
 export function refuseOpenPrefix(prefix: Uint8Array): void {
@@ -54,35 +46,6 @@ export function isEmptyMap(name: string, value: Uint8Array): boolean {
 /** The names that lead to a key in the tree. */
 export function pathOf(name: string): readonly string[] {
   return name.includes("~") ? name.split("/").map(unescaped) : name.split("/");
-}
-
-/** The base64 text of `{"value_b64": "..."}`, which stands for a value that is not UTF-8. */
-export function encodedIn(json: Json): Json | undefined {
-  const value =
-    json.kind === "object" && json.members.size === 1 ? json.members.get("value_b64")?.value : undefined;
-  return value?.kind === "scalar" && value.text.startsWith('"') ? value : undefined;
-}
-
-/** Flattens the setting whose key is `name`. A list is one value, unless `splitsLists`. */
-export function* leavesOf(name: string, json: Json, splitsLists: boolean): Generator<Leaf> {
-  if (isNull(json)) return yield { kind: "cleared", name };
-  if (json.kind === "scalar" || (json.kind === "array" ? !splitsLists : encodedIn(json)))
-    return yield { kind: "value", name, json };
-  if (json.kind === "array") yield { kind: "cleared", name };
-  const members =
-    json.kind === "array"
-      ? json.items.entries().map(([index, item]) => [`${index}`, item] as const)
-      : json.members.entries().map(([member, { value }]) => [segmentOf(member), value] as const);
-  let isEmpty = true;
-  for (const [segment, value] of members) {
-    isEmpty &&= isNull(value);
-    yield* leavesOf(`${name}/${segment}`, value, splitsLists);
-  }
-  if (isEmpty) yield { kind: "emptyMap", name: `${name}/` };
-}
-
-function isNull(json: Json): boolean {
-  return json.kind === "scalar" && json.text === "null";
 }
 
 /** Nests the values of a prefix. Throws `bad_request` for a key that has no place in a tree. */

@@ -1,10 +1,9 @@
 import { createHash } from "node:crypto";
 import type { Client } from "../../client/client.ts";
-import { treeOf } from "../../client/live/tree-keys.ts";
+import { isEmptyMap, nameOf, treeOf } from "../../client/live/tree-keys.ts";
 import type { Revisions } from "../../client/options.ts";
 import type { Difference } from "../../client/replies.ts";
-import type { Item } from "../../client/watches/states.ts";
-import { equalBytes } from "../../core/base/bytes.ts";
+import { EMPTY_BYTES, equalBytes } from "../../core/base/bytes.ts";
 import { hinted, ProgramError, usageError } from "../../core/base/program-error.ts";
 import type { KeyRecord } from "../../core/kv/key-record.ts";
 import { keyText, textBytes } from "../../core/kv/key-text.ts";
@@ -13,6 +12,7 @@ import { showKey } from "../../system/text/key-text.ts";
 import { expires, type Source } from "./source.ts";
 
 const DIGEST_CHARACTERS = 16;
+const NOT_EMPTY = new Uint8Array(1);
 const NEW_RECORD = { createRevision: 0, modRevision: 0, version: 0, leaseId: 0 } as const;
 
 /** What makes one state of a prefix equal to a source. */
@@ -46,16 +46,18 @@ export async function planOf(
 ): Promise<Plan> {
   const { prefix } = source;
   const seen = await client.revisions({ prefix });
-  const missing = new Map(source.values);
+  /** Each name maps to itself, so that the plan shares the source's strings instead of keeping copies. */
+  const missing = new Map(source.values.keys().map((name) => [name, name]));
   const changes = new Map<string, Difference>();
   const stored = new Map<string, number>();
   const spared: Uint8Array[] = [];
   /** The keys that stay. The reader needs only to know whether a value is empty. */
-  const staying: Item[] = [];
+  const staying = new Map<string, Uint8Array>();
   let [bytes, kept, unchanged] = [0, 0, 0];
   for await (const item of client.scan({ prefix })) {
     const { key, record } = item;
-    const name = keyText(key);
+    const text = keyText(key);
+    const name = missing.get(text) ?? text;
     const value = source.values.get(name);
     missing.delete(name);
     onProgress(key);
@@ -80,11 +82,11 @@ export async function planOf(
       if (!isHidden) kept++;
       for (const map of source.emptyMapsAbove(name)) missing.delete(map);
     }
-    if (!lockOf(key, record))
-      staying.push({ key: textBytes(name), value: new Uint8Array(record.value.length && 1) });
+    if (!lockOf(key, record)) staying.set(name, record.value.length === 0 ? EMPTY_BYTES : NOT_EMPTY);
   }
   refuseInvalidTree(source, staying);
-  for (const [name, value] of missing) changes.set(name, changeOf(textBytes(name), undefined, value));
+  for (const name of missing.keys())
+    changes.set(name, changeOf(textBytes(name), undefined, source.values.get(name)));
   const sorted = [...changes.keys()].sort().flatMap((name) => changes.get(name) ?? []);
   const digest = digestOf(stored, sorted);
   return {
@@ -112,11 +114,29 @@ function refuseJoinedList(source: Source, name: string): void {
     );
 }
 
-/** Reads the resulting state as `client.live` will. */
-function refuseInvalidTree({ prefix, values }: Source, staying: readonly Item[]): void {
-  const wanted = Array.from(values, ([name, value]) => ({ key: textBytes(name), value }));
+/**
+ * Reads the resulting state as `client.live` will. The whole tree could take kilobytes for each folder, so the keys are
+ * sorted by their place in it. A key that is also a folder then comes just before a key of that folder.
+ */
+function refuseInvalidTree({ prefix, values }: Source, staying: Source["values"]): void {
+  const sorted = [...values, ...staying]
+    .map(([key, value]) => {
+      // `~2` is another way to write an empty name.
+      const place = key.slice(prefix.length).replaceAll(/(?<![^/])~2(?![^/])/g, "");
+      return { key, value, place, end: isEmptyMap(key.slice(prefix.length), value) ? "" : "/" };
+    })
+    .sort((left, right) => (left.place + left.end < right.place + right.end ? -1 : 1));
   try {
-    treeOf([...wanted, ...staying], prefix, () => "");
+    for (const [at, one] of sorted.entries()) {
+      nameOf(textBytes(one.key), prefix);
+      const next = sorted[at + 1];
+      if (next && (next.place + next.end).startsWith(one.place + one.end))
+        treeOf(
+          [one, next].map(({ key, value }) => ({ key: textBytes(key), value })),
+          prefix,
+          () => "",
+        );
+    }
   } catch (error) {
     const advice = "remove that key from the source or the prefix, or copy such data with import";
     throw usageError(
@@ -136,7 +156,10 @@ function changeOf(key: Uint8Array, before: KeyRecord | undefined, value: Uint8Ar
 }
 
 function digestOf(stored: Plan["stored"], changes: Plan["changes"]): string {
-  const hash = createHash("sha256").update(JSON.stringify([...stored]));
+  const hash = createHash("sha256").update("[");
+  for (const [at, entry] of [...stored].entries())
+    hash.update(`${at === 0 ? "" : ","}${JSON.stringify(entry)}`);
+  hash.update("]");
   for (const { key, after } of changes)
     hash.update(JSON.stringify([keyText(key), after?.value.length])).update(after?.value ?? "");
   return hash.digest("hex").slice(0, DIGEST_CHARACTERS);

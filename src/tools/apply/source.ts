@@ -2,6 +2,7 @@ import type { Client } from "../../client/client.ts";
 import { isEmptyMap } from "../../client/live/tree-keys.ts";
 import type { Revisions } from "../../client/options.ts";
 import { concatBytes } from "../../core/base/bytes.ts";
+import { firstAtLeast } from "../../core/base/lists.ts";
 import { usageError } from "../../core/base/program-error.ts";
 import { invalidKeyReason } from "../../core/kv/arguments/invalid-reasons.ts";
 import { keyText } from "../../core/kv/key-text.ts";
@@ -9,7 +10,7 @@ import { hasPrefix } from "../../core/kv/shards/shard.ts";
 import type { RangeItem } from "../../core/wire/reply-messages.ts";
 import { showKey } from "../../system/text/key-text.ts";
 
-/** A source is held in memory, where each key takes about `KEY_WEIGHT` bytes more than its name and value. */
+/** The sources are held in memory, where each key takes about `KEY_WEIGHT` bytes more than its name and value. */
 const BYTES_MAX = 256 * 1024 * 1024;
 const KEY_WEIGHT = 1024;
 
@@ -29,12 +30,14 @@ export class Source {
   readonly prefix: Uint8Array;
   readonly values = new Map<string, Uint8Array>();
   readonly roles = new Map<string, Role>();
-  readonly #folders = new Set<string>();
   readonly #strip: Uint8Array;
-  #bytes = 0;
+  /** The keys in order, once they are needed. A set of their folders could be hundreds of times as large. */
+  #sorted: readonly string[] | undefined;
+  #bytes: number;
 
-  /** Every name must begin with `strip`, which `prefix` replaces. */
-  constructor(prefix: Uint8Array, strip: Uint8Array) {
+  /** Every name must begin with `strip`, which `prefix` replaces. The source that was read `before` counts toward the limit. */
+  constructor(prefix: Uint8Array, strip: Uint8Array, before?: Source) {
+    this.#bytes = before === undefined ? 0 : before.#bytes;
     this.prefix = prefix;
     this.#strip = strip;
   }
@@ -51,9 +54,13 @@ export class Source {
     if (invalid !== undefined) throw refusal(`: ${invalid.message}`);
     const key = keyText(bytes);
     if (this.values.has(key)) throw refusal(" is given twice: remove one");
+    this.#bytes += KEY_WEIGHT + key.length + value.length;
+    if (this.#bytes > BYTES_MAX)
+      throw usageError(
+        `the source exceeds ${BYTES_MAX} bytes, counting ${KEY_WEIGHT} more for each key: split it`,
+      );
     if (role !== undefined) this.roles.set(key, role);
-    if (role === "cleared" || role === "hidden") this.#weigh(key.length);
-    else this.#set(key, value);
+    if (role !== "cleared" && role !== "hidden") this.#set(key, value);
   }
 
   /** Adds the stored keys that begin with `strip`, now or at a past revision, except those that expire. */
@@ -74,8 +81,7 @@ export class Source {
   /** Takes in what an earlier source has and this one does not replace. */
   layOver(earlier: Source): this {
     // A map merges with an earlier map, but replaces a list that has a key for each item.
-    const isMapped = (name: string): boolean =>
-      earlier.roles.get(name) === "cleared" && this.#folders.has(name);
+    const isMapped = (name: string): boolean => earlier.roles.get(name) === "cleared" && this.#isFolder(name);
     const stays = (key: string): boolean =>
       !this.replaces(key, earlier.values.get(key)) && !this.#above(key).some(isMapped);
     const roles = [...earlier.roles].filter(([key]) => stays(key));
@@ -92,7 +98,7 @@ export class Source {
   replaces(key: string, value: Uint8Array | undefined): boolean {
     const place = value && isEmptyMap(key, value) ? key.slice(0, -1) : key;
     const decides = (name: string): boolean => this.values.has(name) || this.roles.get(name) === "cleared";
-    return this.#folders.has(place) || decides(key) || this.#above(key).some(decides);
+    return this.#isFolder(place) || decides(key) || this.#above(key).some(decides);
   }
 
   /** Whether the key is that of a hidden file, or is below a hidden directory. */
@@ -122,17 +128,15 @@ export class Source {
     return names;
   }
 
-  #set(key: string, value: Uint8Array): void {
-    this.#weigh(key.length + value.length);
-    this.values.set(key, value);
-    for (const name of this.#above(key)) this.#folders.add(name);
+  #isFolder(name: string): boolean {
+    this.#sorted ??= [...this.values.keys()].sort();
+    const start = `${name}/`;
+    const next = this.#sorted[firstAtLeast(this.#sorted, start, (key) => key)];
+    return name.length >= this.prefix.length && next?.startsWith(start) === true;
   }
 
-  #weigh(bytes: number): void {
-    this.#bytes += KEY_WEIGHT + bytes;
-    if (this.#bytes > BYTES_MAX)
-      throw usageError(
-        `the source exceeds ${BYTES_MAX} bytes, counting ${KEY_WEIGHT} more for each key: split it`,
-      );
+  #set(key: string, value: Uint8Array): void {
+    this.values.set(key, value);
+    this.#sorted = undefined;
   }
 }

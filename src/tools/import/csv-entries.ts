@@ -1,6 +1,5 @@
-import Papa from "papaparse";
 import { hinted, usageError } from "../../core/base/program-error.ts";
-import type { FoundEntry, Warn } from "./entry.ts";
+import { type FoundEntry, refuseLong, type Warn } from "./entry.ts";
 import { entryOfFields, refuseInvisible } from "./records.ts";
 
 const DELIMITERS = [",", ";", "\t", "|"];
@@ -9,8 +8,8 @@ const HEAD_ROWS = 20;
 /** Excel's declaration of the delimiter, on the first line. */
 const SEPARATOR_LINE = /^sep=(.)(?=[\r\n])/i;
 const LINE_END = /\r\n?|\n/;
-/** Stands for an unquoted field of only spaces while the table is parsed. The input has no NUL. */
-const SPACES = "\0";
+/** Up to the first run of an odd number of quotes. A lazy loop needs no stack. */
+const QUOTED = /"((?:.*?[^"])??(?:"")*)"(?!")/.source;
 /** `60.000` is sixty thousand in many countries. R's `1e+05` is exact, but Excel's `1.23E+08` is rounded. */
 const TTL = /^(?:\d+(?:\.00?)?|\d(?:\.\d+)?e\+\d+)$/;
 /** For each field, the names of its column, in order of preference. PowerShell writes both `Key` and `Name`. */
@@ -24,104 +23,105 @@ interface Row {
   readonly cells: readonly string[];
   /** The indexes of the cells that are empty because their spaces were dropped. */
   readonly emptied: readonly number[];
-  readonly line: number;
+  /** As written. */
+  readonly text: string;
   readonly where: string;
 }
 
 /** Reads a table with a key column and a value column. Without a header, these are its only columns. */
-export function entriesOfCsv(
+export function* entriesOfCsv(
   saved: string,
   hasHeader: boolean,
   isTsv: boolean,
   warn: Warn,
-): readonly FoundEntry[] {
+): Generator<FoundEntry> {
   const declared = SEPARATOR_LINE.exec(saved);
   const text = saved.slice(declared?.[0].length);
   const candidates = declared?.slice(1) ?? (isTsv && !hasHeader ? ["\t"] : DELIMITERS);
-  const delimiter = delimiterOf(text, candidates, hasHeader);
-  const rows = rowsOf(text, delimiter);
-  const start = hasHeader ? rows.findIndex(({ cells }) => isHeader(cells)) : -1;
-  const header = rows[start] ?? { cells: ["key", "value"], emptied: [], line: 0, where: "" };
-  for (const { cells, where } of rows.slice(0, Math.max(0, start))) {
+  const [delimiter, headRows] = layoutOf(text, candidates, hasHeader);
+  const rows = rowsOf(text, delimiter, "strict");
+  const head = Array.from({ length: headRows }, () => rows.next().value as Row);
+  const header = head.pop() ?? { cells: ["key", "value"], emptied: [], text: "", where: "" };
+  for (const { cells, where } of head) {
     if (cells.filter(Boolean).length > 1)
       throw usageError(`${where} is above the header in ${header.where}, and may be data: remove it`);
     warn(`${where} is above the header, and is skipped as a title`);
   }
   const columns = columnsOf(header, warn);
-  const body = rows.slice(start + 1);
-  const last = body.at(-1);
-  const total = last?.cells.find(Boolean) ?? "";
-  if (TOTAL.test(total) && !text.includes(`"${total}"`))
-    throw usageError(`${last?.where}: '${total}' may be a totals row: remove the line, or put it in quotes`);
-  const headerText = text.split(LINE_END, header.line).at(-1) ?? "";
-  const isPadded = headerText.split(delimiter).some((name) => /^ | $/.test(name));
-  return body.map((row) => {
-    if (row.emptied.some((index) => columns.get(index) === "value")) {
+  const width = header.cells.findLastIndex(Boolean) + 1;
+  // Empty cells may pad a row. But with a third column, they may show that an unquoted delimiter has shifted it.
+  const cellsMax = header.cells.filter(Boolean).length > 2 ? header.cells.length : Number.POSITIVE_INFINITY;
+  const isPadded = header.text.split(delimiter).some((name) => /^ | [\r\n]*$/.test(name));
+  for (let row = rows.next().value; row !== undefined;) {
+    const { cells, emptied, where } = row;
+    row = rows.next().value;
+    const total = row === undefined ? (cells.find(Boolean) ?? "") : "";
+    if (TOTAL.test(total) && !text.includes(`"${total}"`))
+      throw usageError(`${where}: '${total}' may be a totals row: remove the line, or put it in quotes`);
+    if (emptied.some((index) => columns.get(index) === "value")) {
       if (!isPadded)
-        throw usageError(`${row.where} has a value of only spaces: put it in quotes, or remove them`);
-      warn(`${row.where} has a value of only spaces, which is stored as empty`);
+        throw usageError(`${where} has a value of only spaces: put it in quotes, or remove them`);
+      warn(`${where} has a value of only spaces, which is stored as empty`);
     }
-    return entryOfRow(row, header, columns);
-  });
+    if (hasHeader && header.cells.every((name, index) => name.trim() === cells[index]?.trim()))
+      throw usageError(`${where} repeats the header: remove it`);
+    if (cells.length > cellsMax || cells.findLastIndex(Boolean) >= width)
+      throw usageError(
+        `${where} has more fields than there are columns: put a value that contains the delimiter in quotes`,
+      );
+    yield entryOfRow(cells, where, columns);
+  }
 }
 
-/** The delimiter with which the table has a header, or without one, two columns. */
-function delimiterOf(text: string, candidates: readonly string[], hasHeader: boolean): string {
-  const [delimiter, other] = candidates.filter((candidate) => {
-    const rows = Papa.parse(withoutPadding(text, candidate), {
-      delimiter: candidate,
-      newline: "\n",
-      preview: HEAD_ROWS,
-    }).data;
-    return hasHeader
-      ? rows.some(isHeader)
-      : rows.find((cells) => cells.some((cell) => cell !== "" && cell !== SPACES))?.length === 2;
+/** The delimiter with which the table has a header, or without one, two columns; and the number of rows above the data. */
+function layoutOf(
+  text: string,
+  candidates: readonly string[],
+  hasHeader: boolean,
+): readonly [string, number] {
+  const [found, other] = candidates.flatMap((delimiter): [string, number][] => {
+    // With the wrong delimiter, the quotes look malformed.
+    const rows = rowsOf(text, delimiter, "lenient").take(HEAD_ROWS);
+    if (!hasHeader) return rows.next().value?.cells.length === 2 ? [[delimiter, 0]] : [];
+    const count = rows.map(({ cells }, index) => isHeader(cells) && index + 1).find(Boolean);
+    return count ? [[delimiter, count]] : [];
   });
-  if (delimiter === undefined && hasHeader)
+  if (found === undefined && hasHeader)
     throw hinted(
       "header",
       usageError("the table has no header with the columns key and value: add it, or rename the columns"),
     );
-  if (delimiter === undefined || other !== undefined)
+  if (found === undefined || other !== undefined)
     throw usageError(
       "the first row is not clearly one key and one value: add a header with the columns key and value",
     );
-  return delimiter;
+  return found;
 }
 
-/** The rows that are not empty. */
-function rowsOf(text: string, delimiter: string): readonly Row[] {
-  const { data, errors } = Papa.parse(withoutPadding(text, delimiter), { delimiter, newline: "\n" });
-  const [broken] = errors;
-  let next = 1;
-  return data.flatMap((fields, index) => {
-    const line = next;
-    const where = `line ${line}`;
-    if (broken !== undefined && index === (broken.row ?? 0))
-      throw usageError(
-        `${where} is not valid CSV: ${broken.message}; check for a missing quote or a truncated file`,
-      );
-    next += fields.join().split(LINE_END).length;
-    const cells = fields.map((field) => (field === SPACES ? "" : field));
-    const emptied = [...fields.keys()].filter((at) => fields[at] === SPACES);
-    return cells.some((cell) => cell.trim() !== "") ? [{ cells, emptied, line, where }] : [];
-  });
-}
-
-/**
- * Removes the spaces around fields, and ends every row with `\n`. The parser would keep the spaces, would not see a quote
- * behind them, and knows one line ending per file.
- */
-function withoutPadding(text: string, delimiter: string): string {
+/** The rows that are not empty, without the spaces around their fields. If `lenient`, a malformed quote just ends the table. */
+function* rowsOf(text: string, delimiter: string, quoting: "strict" | "lenient"): Generator<Row, undefined> {
   const ends = `\\r\\n\\u${delimiter.charCodeAt(0).toString(16).padStart(4, "0")}`;
-  const quoted = `("[^"]*(?:""[^"]*)*")[^\\S${ends}]*`;
   // A bare field is matched greedily up to its last visible character. A lazy match would take quadratic time.
-  const bare = `([^${ends}]*[^${ends} ])? *`;
-  return text.replaceAll(
-    new RegExp(`( +)?(?:${quoted}|${bare})(\\r\\n|[${ends}]|$)`, "gy"),
-    (...[, spaces, inQuotes, word, end]: (string | undefined)[]) =>
-      `${inQuotes ?? word ?? (spaces ? SPACES : "")}${end?.startsWith("\r") ? "\n" : end}`,
-  );
+  const field = `( *)(?:${QUOTED}[^\\S${ends}]*)?([^${ends}]*[^${ends} ])? *(\\r\\n|[${ends}]|$)`;
+  let [line, start, where] = [1, 0, "line 1"];
+  let [cells, emptied]: [string[], number[]] = [[], []];
+  for (const match of text.matchAll(new RegExp(field, "gsy"))) {
+    const [{ length }, spaces, quoted, word = "", end] = match;
+    refuseLong(match.index + length - start, where);
+    if (quoted === undefined ? word.startsWith('"') : word !== "") {
+      if (quoting === "lenient") return void (yield { cells: [...cells, word], emptied, text: "", where });
+      throw usageError(
+        `${where} is not valid CSV: a quoted field is malformed; check for a missing quote or a truncated file`,
+      );
+    }
+    if (quoted !== undefined) line += quoted.split(LINE_END).length - 1;
+    else if (spaces !== "" && word === "") emptied.push(cells.length);
+    cells.push(quoted?.split('""').join('"') ?? word);
+    if (end === delimiter) continue;
+    if (cells.some((cell) => cell.trim() !== ""))
+      yield { cells, emptied, text: text.slice(start, match.index + length), where };
+    [cells, emptied, start, where] = [[], [], match.index + length, `line ${++line}`];
+  }
 }
 
 function isHeader(cells: readonly string[]): boolean {
@@ -157,15 +157,7 @@ function columnsOf({ cells, where }: Row, warn: Warn): ReadonlyMap<number, strin
   return columns;
 }
 
-function entryOfRow({ cells, where }: Row, header: Row, columns: ReadonlyMap<number, string>): FoundEntry {
-  if (header.where !== "" && header.cells.every((name, index) => name.trim() === cells[index]?.trim()))
-    throw usageError(`${where} repeats the header: remove it`);
-  // Empty cells may pad a row. But with a third column, they may show that an unquoted delimiter has shifted it.
-  const isShifted = header.cells.filter(Boolean).length > 2 && cells.length > header.cells.length;
-  if (isShifted || cells.findLastIndex(Boolean) > header.cells.findLastIndex(Boolean))
-    throw usageError(
-      `${where} has more fields than there are columns: put a value that contains the delimiter in quotes`,
-    );
+function entryOfRow(cells: Row["cells"], where: string, columns: ReadonlyMap<number, string>): FoundEntry {
   const fields: Record<string, unknown> = {};
   for (const [index, field] of columns) {
     const cell = cells[index];

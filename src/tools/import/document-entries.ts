@@ -1,13 +1,24 @@
-import stripJsonComments from "strip-json-comments";
-import { encodedIn } from "../../client/live/tree-keys.ts";
 import { hinted, usageError } from "../../core/base/program-error.ts";
 import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
-import type { FoundEntry } from "./entry.ts";
-import { entryOfFields, entryOfLine, entryOfRecord, type RecordSource, storedValueOf } from "./records.ts";
-import { entriesOfTree, type TreeOptions } from "./tree-entries.ts";
+import { type FoundEntry, linesOf } from "./entry.ts";
+import {
+  entryOfFields,
+  entryOfLine,
+  entryOfRecord,
+  type JsonObject,
+  KNOWN_NAMES_MAX,
+  membersOf,
+  type RecordSource,
+  storedValueOf,
+} from "./records.ts";
+import { encodedIn, entriesOfTree, type TreeOptions } from "./tree-entries.ts";
 
-type JsonObject = Extract<Json, { kind: "object" }>;
+/** The members that show what kind of document an object is: its first ones, and those with a `TELLING_NAME`. */
+type Members = ReadonlyMap<string, Json>;
 
+const TELLING_NAME = /^(?:(?:key|value)(?:_b64)?|create_revision|header|kvs|items|records)$/i;
+/** A string, which is skipped; or a comment, a comma, a closing bracket or another token. Lazy loops need no stack. */
+const TOKEN = /"(?:.*?(?<!\\)(?:\\\\)*"|.*)|(\/\/[^\n]*|\/\*.*?\*\/)|\/\*.*|[,\]}]|[^ \t\n][^"/,\]}]*/gs;
 const LISTS = ["items", "records"];
 /** Metadata fields that kvcli, HTTP and etcdctl emit alongside the entries, and their formats. */
 const BESIDE_LIST: ReadonlyMap<string, RegExp> = new Map([
@@ -21,80 +32,122 @@ const BESIDE_LIST: ReadonlyMap<string, RegExp> = new Map([
   ["staleness_ms", /^\d/],
 ]);
 
+/** Parses one JSON document. A text that has one on each line is returned as it is. */
+export function documentOf(text: string, hasComments: boolean): Json | string {
+  const bytes = Buffer.from(text);
+  if (hasComments) blankComments(bytes);
+  const json = parseJson(bytes, "refused");
+  if (typeof json !== "string") return json;
+  const end = bytes.indexOf("\n");
+  if (end !== -1 && typeof parseJson(bytes.subarray(0, end)) !== "string") return bytes.toString();
+  const located = json.replace(/at character (\d+)$/, (_, offset: string) => {
+    const before = bytes.toString().slice(0, Number(offset) - 1);
+    const line = linesOf(`${before} `).reduce((_earlier, later) => later);
+    return `at line ${line.number}, character ${line.text.length}`;
+  });
+  throw usageError(
+    `the input is not JSON: ${located}; check for comments, code fences, a trailing comma or a truncated file, and convert multiple documents with jq -c .`,
+  );
+}
+
+/** Overwrites comments and trailing commas with spaces, so that the rest keeps its position. */
+function blankComments(bytes: Buffer): void {
+  let comma: number | undefined;
+  for (const { 0: token, 1: comment, index } of bytes.toString("latin1").matchAll(TOKEN)) {
+    if (comma !== undefined && (token === "]" || token === "}")) bytes.write(" ", comma);
+    if (comment === undefined) comma = token === "," ? index : undefined;
+    else for (let at = index; at < index + token.length; at++) if (bytes[at] !== 0x0a) bytes[at] = 0x20;
+  }
+}
+
 /** Reads JSON: an array of records, an object around one, a map of keys to values, or one record on each line. */
 export function entriesOfDocument(
-  written: string,
+  json: Json | string,
   source: RecordSource,
   tree: TreeOptions | undefined,
 ): Iterable<FoundEntry> {
-  const text = tree ? stripJsonComments(written, { trailingCommas: true }) : written;
-  const json = parseJson(Buffer.from(text), "refused");
-  if (typeof json === "string") return entriesOfLines(text, json, source);
-  if (json.kind === "array") return entriesOfList(json.items, source);
+  if (typeof json === "string")
+    return linesOf(json)
+      .map((line) => entryOfLine(line, source))
+      .filter((found) => found !== undefined);
+  if (json.kind === "array") return entriesOfList(json, source);
   if (json.kind === "scalar") throw usageError("the input is not a JSON object or array");
-  const { members } = json;
+  const members = new Map(
+    membersOf(json).filter(([name], at) => at < KNOWN_NAMES_MAX || TELLING_NAME.test(name)),
+  );
   const names = [...members.keys()].map((name) => name.toLowerCase().replace(/_b64$/, ""));
   const isDump = source.format !== "json";
-  if (tree && !isDump && !hasRecords(json, names))
+  if (tree && !isDump && !hasRecords(members, names))
     return entriesOfTree(json, { ...tree, isFlat: isFlat(json, source) });
   if (tree && !source.isNamed && isPair(names))
     throw hinted("pair", usageError("an object with a key and a value can be two settings or one record"));
   if (names.includes("key") && (isDump || names.includes("value")))
     return [entryOfRecord(json, "entry 1 (an object with a key and a value is one entry)", source, "line")];
   if (source.format === "etcd" && (members.has("header") || members.has("kvs")))
-    return entriesOfEtcd(json, source);
+    return entriesOfEtcd(members, source);
   if (isFromEtcd(members))
     throw hinted(
       "etcdDump",
       usageError(`the input is an export from etcd, but was read as ${source.format}`),
     );
   for (const name of LISTS) {
-    const list = members.get(name)?.value;
+    const list = members.get(name);
     if (list?.kind !== "array") continue;
-    refuseLoss(json, [name], list.items.length);
+    refuseLoss(members, [name], list);
     // Only kvd wraps its records in this way.
-    return entriesOfList(list.items, { ...source, isNamed: true });
+    return entriesOfList(list, { ...source, isNamed: true });
   }
   if (isDump)
     throw usageError(
       `${source.format} does not export such an object: if its values are base64, convert it with jq to_entries; otherwise read it as json`,
     );
-  return [...members].flatMap(
-    ([key, { value }], index) => entryOfMember(key, value, `entry ${index + 1}`, source) ?? [],
-  );
+  return membersOf(json)
+    .map(([key, value], index) => entryOfMember(key, value, `entry ${index + 1}`, source))
+    .filter((found) => found !== undefined);
 }
 
 /** Whether the names are whole keys. They are in a file of `watch --write`, whose values are all text or bytes. */
-function isFlat({ members }: JsonObject, { isNamed }: RecordSource): boolean {
-  const values = Array.from(members.values(), ({ value }) => encodedIn(value) ?? value);
-  if (values.some(({ kind }) => kind !== "scalar")) return false;
-  const isText = values.every((value) => value.kind === "scalar" && value.text.startsWith('"'));
-  const name = members.keys().find((one) => (isText ? /^\/|:\/\//.test(one) : one.includes("/")));
+function isFlat(json: JsonObject, { isNamed }: RecordSource): boolean {
+  let isText = true;
+  for (const [, written] of membersOf(json)) {
+    const value = encodedIn(written) ?? written;
+    if (value.kind !== "scalar") return false;
+    isText &&= value.text.startsWith('"');
+  }
+  const [name] = membersOf(json).find(([one]) => (isText ? /^\/|:\/\//.test(one) : one.includes("/"))) ?? [];
   if (name === undefined || isNamed) return isText || name !== undefined;
   throw hinted("slash", usageError(`${JSON.stringify(name)} can be a path or one name`));
 }
 
 /** Whether an object is one record, or a list of records as kvd or etcd prints it. Settings may have the same names. */
-function hasRecords({ members }: JsonObject, names: readonly string[]): boolean {
+function hasRecords(members: Members, names: readonly string[]): boolean {
   if (isPair(names) || members.has("create_revision") || isFromEtcd(members)) return true;
   const [name = "", other] = members.keys().filter((one) => !BESIDE_LIST.has(one));
-  const list = members.get(name)?.value;
+  const list = members.get(name);
   const isRecord = (item: Json) =>
-    item.kind === "object" && item.members.keys().some((one) => /^key(?:_b64)?$/i.test(one));
-  return other === undefined && LISTS.includes(name) && list?.kind === "array" && list.items.every(isRecord);
+    item.kind === "object" && membersOf(item).some(([one]) => /^key(?:_b64)?$/i.test(one));
+  return (
+    other === undefined &&
+    LISTS.includes(name) &&
+    list?.kind === "array" &&
+    Iterator.from(list).every(isRecord)
+  );
 }
 
 function isPair(names: readonly string[]): boolean {
   return names.length === 2 && names.includes("key") && names.includes("value");
 }
 
-function isFromEtcd(members: JsonObject["members"]): boolean {
-  const header = members.get("header")?.value;
-  return header?.kind === "object" && header.members.has("revision");
+function isFromEtcd(members: Members): boolean {
+  return hasMember(members.get("header"), "revision");
 }
 
-function entriesOfList(items: readonly Json[], source: RecordSource): readonly FoundEntry[] {
-  return items.map((item, index) => entryOfRecord(item, `entry ${index + 1}`, source, "item"));
+function hasMember(json: Json | undefined, name: string): boolean {
+  return json?.kind === "object" && membersOf(json).some(([one]) => one === name);
+}
+
+function entriesOfList(list: Iterable<Json>, source: RecordSource): Iterable<FoundEntry> {
+  return Iterator.from(list).map((item, index) => entryOfRecord(item, `entry ${index + 1}`, source, "item"));
 }
 
 function entryOfMember(
@@ -111,34 +164,22 @@ function entryOfMember(
   return { ...entryOfFields({ key, value: storedValueOf(value) }, where), bare: "member" };
 }
 
-/** Reads what `jq -c` and `export` write. `reason` is why the text is not one document. */
-function entriesOfLines(text: string, reason: string, source: RecordSource): readonly FoundEntry[] {
-  const lines = text.split("\n");
-  if (typeof parseJson(Buffer.from(lines[0] ?? "")) !== "string")
-    return lines.flatMap((line, index) => entryOfLine({ text: line, number: index + 1 }, source) ?? []);
-  const located = reason.replace(/at character (\d+)$/, (_, offset: string) => {
-    const before = text.slice(0, Number(offset) - 1).split("\n");
-    return `at line ${before.length}, character ${(before.at(-1)?.length ?? 0) + 1}`;
-  });
-  throw usageError(
-    `the input is not JSON: ${located}; check for comments, code fences, a trailing comma or a truncated file, and convert multiple documents with jq -c .`,
-  );
-}
-
 /** `etcdctl get --prefix '' -w json`. An empty result has only the header. */
-function entriesOfEtcd(document: JsonObject, source: RecordSource): readonly FoundEntry[] {
-  const list = document.members.get("kvs")?.value ?? { kind: "array", items: [] };
-  if (list.kind !== "array") throw usageError("kvs is not an array");
-  refuseLoss(document, ["kvs", "header"], list.items.length);
-  const hasValues = list.items.some((item) => item.kind === "object" && item.members.has("value"));
-  if (!hasValues && list.items.length > 0)
+function entriesOfEtcd(members: Members, source: RecordSource): Iterable<FoundEntry> {
+  const kvs = members.get("kvs");
+  if (kvs !== undefined && kvs.kind !== "array") throw usageError("kvs is not an array");
+  const list = kvs ?? [];
+  refuseLoss(members, ["kvs", "header"], list);
+  const [first] = list;
+  if (first !== undefined && !Iterator.from(list).some((item) => hasMember(item, "value")))
     throw usageError("none of the keys has a value: omit --keys-only, as in etcdctl get --prefix '' -w json");
-  return entriesOfList(list.items, source);
+  return entriesOfList(list, source);
 }
 
-/** Rejects a document that contains, or claims to contain, more than its `count` listed entries. */
-function refuseLoss({ members }: JsonObject, used: readonly string[], count: number): void {
-  for (const [name, { value }] of members) {
+/** Rejects a document that contains, or claims to contain, more than the entries of its list. */
+function refuseLoss(members: Members, used: readonly string[], list: Iterable<Json>): void {
+  const count = Iterator.from(list).reduce((sum) => sum + 1, 0);
+  for (const [name, value] of members) {
     if (used.includes(name)) continue;
     const text = value.kind === "scalar" ? value.text : "";
     if (name === "more" && text === "true")

@@ -1,17 +1,26 @@
 // Turns a file into entries, without a cluster. The format is given, and the contents never select another. The whole input is
-// validated before the caller gets an entry, so an invalid one writes nothing.
-import { present, unreachable } from "../../core/base/assert.ts";
+// validated before the caller gets an entry, so an invalid one writes nothing. An entry takes far more memory than its text,
+// so none is kept: every pass parses the input again, and only the current entry is decoded.
+import { assert, present, unreachable } from "../../core/base/assert.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import { type HintedError, hinted, usageError } from "../../core/base/program-error.ts";
 import { isBase64 } from "../../core/base/text/base64.ts";
 import { decodedText, NOT_TEXT } from "../../core/base/text/saved-text.ts";
 import { invalidKeyReason, invalidValueReason } from "../../core/kv/arguments/invalid-reasons.ts";
+import { parseJson } from "../../core/kv/arguments/json-text.ts";
 import type { Rereadable } from "../../system/files/spool.ts";
 import { joinedUpTo } from "../../system/files/text-file.ts";
 import { decodedPieces, textLines } from "../../system/files/text-lines.ts";
 import { entriesOfCsv } from "./csv-entries.ts";
-import { entriesOfDocument } from "./document-entries.ts";
-import { type BareShape, type Entries, type FoundEntry, located, type Warn } from "./entry.ts";
+import { documentOf, entriesOfDocument } from "./document-entries.ts";
+import {
+  type BareShape,
+  type Entries,
+  type FoundEntry,
+  LINE_LENGTH_MAX,
+  located,
+  type Warn,
+} from "./entry.ts";
 import { entriesOfEnv } from "./env-entries.ts";
 import type { ImportFormat } from "./format.ts";
 import { entriesOfProperties } from "./properties-entries.ts";
@@ -19,13 +28,9 @@ import { entryOfLine } from "./records.ts";
 import { entriesOfRedis } from "./redis-entries.ts";
 import { entriesOfTree, type TreeOptions } from "./tree-entries.ts";
 
-/** The limit for a JSON line. It fits the longest key and value with every byte escaped. */
-const LINE_LENGTH_MAX = 10_000_000;
-/** The limits for formats that are read into memory whole: all except JSON lines. A field takes far more memory than text. */
+/** The limits for formats whose text is kept in memory: all except JSON lines. Finding duplicates takes memory for each name. */
 const DOCUMENT_BYTES_MAX = 64 * 1024 * 1024;
 const DOCUMENT_FIELDS_MAX = 4_000_000;
-/** A tree has far fewer keys than that, so it is refused before it is parsed. */
-const TREE_FIELDS_MAX = 1_000_000;
 /** What the bytes of a CRLF in ASCII become if they are appended to UTF-16. Unicode has no such character. */
 const APPENDED_LINE_END = "\u0a0d";
 
@@ -46,18 +51,19 @@ export interface ReadOptions {
   readonly check: (found: FoundEntry) => void;
 }
 
-/** Validates the input. JSON lines are not kept in memory, but read again. Errors name the position and the cause. */
+/** Validates the input. Errors name the position and the cause. */
 export async function entriesIn(read: Rereadable, options: ReadOptions): Promise<Entries> {
   const { format, isNamed, check } = options;
   let isFormatInDoubt = !isNamed;
+  let isValid = false;
+  const warn: Warn = (warning) => void (isValid || options.warn(warning));
   try {
-    const whole =
-      format === "jsonl" ? undefined : await wholeEntries(await textOf(read(), options), format, options);
-    const entries: Entries = () => whole ?? lineEntries(read(), options);
+    const entries = await readerOf(read, { ...options, warn });
     await validate(entries, isNamed, (found) => {
       isFormatInDoubt = false;
       check(found);
     });
+    isValid = true;
     return entries;
   } catch (error) {
     const { hint, message } = error as HintedError;
@@ -107,7 +113,7 @@ async function* lineEntries(
   }
 }
 
-async function textOf(pieces: AsyncIterable<Uint8Array>, { format, tree }: ReadOptions): Promise<string> {
+async function textOf(pieces: AsyncIterable<Uint8Array>, format: ReadOptions["format"]): Promise<string> {
   const bytes = await joinedUpTo(pieces, DOCUMENT_BYTES_MAX, () => tooLarge(`${DOCUMENT_BYTES_MAX} bytes`));
   const text = decodedText(bytes);
   if (text === undefined && format === "properties")
@@ -119,9 +125,8 @@ async function textOf(pieces: AsyncIterable<Uint8Array>, { format, tree }: ReadO
   if (bytes[0] === 0xff && text.includes(APPENDED_LINE_END))
     throw usageError("the input is UTF-16 with lines in another encoding appended: save all of it as UTF-8");
   const separators = format === "csv" ? /[,;|\t\n]|\r\n?/g : /[,\n]|\r\n?/g;
-  const fieldsMax = tree ? TREE_FIELDS_MAX : DOCUMENT_FIELDS_MAX;
   for (let count = 1; separators.test(text); count++)
-    if (count > fieldsMax) throw tooLarge(`${fieldsMax} fields`);
+    if (count > DOCUMENT_FIELDS_MAX) throw tooLarge(`${DOCUMENT_FIELDS_MAX} fields`);
   // A quoted field keeps its line endings.
   return format === "csv" ? text : text.replaceAll(/\r\n?/g, "\n");
 }
@@ -139,40 +144,48 @@ function tooLarge(limit: string): Error {
   );
 }
 
-async function wholeEntries(
-  text: string,
-  format: Exclude<ReadOptions["format"], "jsonl">,
-  { tree, isNamed, hasHeader, isTsv, isLiteral, warn }: ReadOptions,
-): Promise<Iterable<FoundEntry>> {
-  const unique = (entries: readonly FoundEntry[]) => (tree ? entries : lastOfEachKey(entries, warn));
+async function readerOf(read: Rereadable, options: ReadOptions): Promise<Entries> {
+  const { format, tree, isNamed, hasHeader, isTsv, isLiteral, warn } = options;
+  if (format === "jsonl") return () => lineEntries(read(), options);
+  if (format === "json" || format === "consul" || format === "etcd") {
+    const document = documentOf(await textOf(read(), format), tree !== undefined);
+    return () => entriesOfDocument(document, { format, isNamed, warn }, tree);
+  }
+  const text = await textOf(read(), format);
+  const unique = (entries: () => IteratorObject<FoundEntry>) =>
+    tree ? entries : lastOfEachKey(entries, warn);
   switch (format) {
     case "yaml": {
       const how = present(tree, "YAML is read as a tree");
-      return entriesOfTree((await import("./yaml-json.ts")).jsonOfYaml(text, how.splitsLists), how);
+      const json = parseJson((await import("./yaml-json.ts")).jsonOfYaml(text, how.splitsLists));
+      assert(typeof json !== "string", "the converter writes valid JSON");
+      return () => entriesOfTree(json, how);
     }
-    case "json":
-    case "consul":
-    case "etcd":
-      return entriesOfDocument(text, { format, isNamed, warn }, tree);
     case "csv":
-      return entriesOfCsv(text, hasHeader, isTsv, warn);
+      return () => entriesOfCsv(text, hasHeader, isTsv, warn);
     case "redis":
-      return entriesOfRedis(text);
+      return () => entriesOfRedis(text);
     case "env":
-      return unique(entriesOfEnv(text, isLiteral));
+      return unique(() => entriesOfEnv(text, isLiteral));
     case "properties":
-      return unique(entriesOfProperties(text));
+      return unique(() => entriesOfProperties(text));
     default:
       return unreachable(format);
   }
 }
 
-function lastOfEachKey(entries: readonly FoundEntry[], warn: Warn): readonly FoundEntry[] {
-  const last = new Map<string, FoundEntry>();
-  for (const found of entries) {
-    const key = Buffer.from(found.entry[0]).toString();
-    if (last.has(key)) warn(`${found.where}: ${key} is duplicated, so the last value is used`);
-    last.set(key, found);
-  }
-  return [...last.values()];
+function lastOfEachKey(entries: () => IteratorObject<FoundEntry>, warn: Warn): Entries {
+  const replaced = new Uint8Array(DOCUMENT_FIELDS_MAX);
+  const last = new Map<string, number>();
+  entries().forEach(({ entry, where }, index) => {
+    const key = Buffer.from(entry[0]).toString();
+    const earlier = last.get(key);
+    last.set(key, index);
+    if (earlier === undefined) return;
+    replaced[earlier] = 1;
+    warn(`${where}: ${key} is duplicated, so the last value is used`);
+  });
+  // The closure would keep the names alive.
+  last.clear();
+  return () => entries().filter((_, index) => replaced[index] === 0);
 }

@@ -1,6 +1,8 @@
 import type { LifetimeOptions } from "../../client/options.ts";
 import { KvdError } from "../../core/base/errors.ts";
-import { ProgramError, reasonOf } from "../../core/base/program-error.ts";
+import { KEY_BYTES_MAX } from "../../core/base/limits.ts";
+import { ProgramError, reasonOf, usageError } from "../../core/base/program-error.ts";
+import type { TextLine } from "../../system/files/text-lines.ts";
 import { jsonBytes, showKey } from "../../system/text/key-text.ts";
 
 /** A key, its value, and optionally a TTL or a lease. */
@@ -13,7 +15,7 @@ export interface FoundEntry {
   readonly where: string;
   /** Set if the entry is JSON with only a key and a value, so that no field shows which program wrote it. */
   readonly bare?: BareShape;
-  /** What the entry stands for in a tree. One that is `cleared` has no key: see `Leaf`. */
+  /** What the entry stands for in a tree. No key is at or below a `cleared` name, except those of later entries. */
   readonly role?: "list" | "emptyMap" | "cleared";
 }
 
@@ -29,8 +31,22 @@ export const FOREIGN_LEASE = Number.MAX_SAFE_INTEGER;
 /** Reports something unusual in an input whose meaning is still clear. */
 export type Warn = (warning: string) => void;
 
+/** The limit for a JSON line, a row or a setting. It fits the longest key and value with every byte escaped. */
+export const LINE_LENGTH_MAX = 10_000_000;
+
+/** Call this before a text is decoded, which can take many times its size. */
+export function refuseLong(length: number, where: string): void {
+  if (length > LINE_LENGTH_MAX) throw usageError(`${where} is longer than ${LINE_LENGTH_MAX} characters`);
+}
+
+/** Splits a text on demand. Each line includes its `\n`. */
+export function linesOf(text: string): IteratorObject<TextLine> {
+  return text.matchAll(/[^\n]*\n|[^\n]+/gy).map(([line], index) => ({ text: line, number: index + 1 }));
+}
+
 /** Adds the position and key to an error. The import can be rerun whatever the outcome. */
-export function located(error: unknown, { entry: [key], where: position }: FoundEntry): unknown {
+export function located(error: unknown, { entry, where: position }: FoundEntry): unknown {
+  const key = entry[0].subarray(0, KEY_BYTES_MAX);
   const where = `${position}: ${showKey(key)}`;
   const [unit = "line", number] = position.split(" ");
   const details = { [unit]: Number(number), ...jsonBytes("key", key) };

@@ -1,8 +1,9 @@
 // dotenv decides what a value means. But it silently skips a line that it cannot read, and cuts a value at any `#`. So this
 // file divides the text into settings, refuses whatever is left over, and gives dotenv one value at a time.
 import { parse } from "dotenv";
+import { VALUE_BYTES_MAX } from "../../core/base/limits.ts";
 import { hinted, usageError } from "../../core/base/program-error.ts";
-import type { FoundEntry } from "./entry.ts";
+import { type FoundEntry, refuseLong } from "./entry.ts";
 import { textEntry } from "./records.ts";
 
 /** A line without a setting. In systemd's files, `;` also begins a comment. */
@@ -22,8 +23,7 @@ const BARE_SHELL_SYNTAX = /\$[\w{($'"]|^\(.*\)$|^(?![A-Za-z]:\\).*\\$/;
 const PATH_SYNTAX = /\b[A-Za-z]:\\|^"\.\.?\\|\\(?!n|r\\n)/;
 
 /** Reads an environment file. Unless `isLiteral`, it refuses a value that a shell would read differently from dotenv. */
-export function entriesOfEnv(text: string, isLiteral: boolean): readonly FoundEntry[] {
-  const entries: FoundEntry[] = [];
+export function* entriesOfEnv(text: string, isLiteral: boolean): Generator<FoundEntry> {
   let at = 0;
   const take = (pattern: RegExp): RegExpExecArray | undefined => {
     pattern.lastIndex = at;
@@ -44,16 +44,16 @@ export function entriesOfEnv(text: string, isLiteral: boolean): readonly FoundEn
     if (text[at] === "#" && /\S/.test(text.charAt(at - 1)))
       throw usageError(`${where}: a # may begin a comment, or belong to the value: put the value in quotes`);
     take(BLANK);
+    refuseLong(name.length + written.length, where);
     refuseAmbiguous(written.trimEnd(), `${where}: ${name}`, exported !== undefined, isLiteral);
-    entries.push(textEntry(name, parse(`V=${written}`, { fast: true })["V"] ?? "", where));
+    yield textEntry(name, parse(`V=${written}`, { fast: true })["V"] ?? "", where);
     line += written.split("\n").length - 1;
   }
-  return entries;
 }
 
-/** After a backslash, a quote need not end the value. */
+/** After a backslash, a quote need not end the value. Each repetition takes stack, so there are no more than fit in a value. */
 function quotedBy(quote: string): string {
-  return `${quote}[^${quote}]*(?:(?<=\\\\)${quote}[^${quote}]*)*${quote}`;
+  return `${quote}[^${quote}]*(?:(?<=\\\\)${quote}[^${quote}]*){0,${VALUE_BYTES_MAX}}${quote}`;
 }
 
 function refuseAmbiguous(written: string, setting: string, isExported: boolean, isLiteral: boolean): void {

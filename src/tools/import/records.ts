@@ -1,14 +1,16 @@
 import { z } from "zod";
-import { TTL_MS_MAX, TTL_MS_MIN } from "../../core/base/limits.ts";
+import { KEY_BYTES_MAX, TTL_MS_MAX, TTL_MS_MIN } from "../../core/base/limits.ts";
 import { hinted, usageError } from "../../core/base/program-error.ts";
 import { isBase64 } from "../../core/base/text/base64.ts";
-import { type Json, parseJson, printJson } from "../../core/kv/arguments/json-text.ts";
+import { type Json, jsonOf, parseJson, printJson } from "../../core/kv/arguments/json-text.ts";
 import type { TextLine } from "../../system/files/text-lines.ts";
 import { showKey } from "../../system/text/key-text.ts";
 import { type BareShape, FOREIGN_LEASE, type FoundEntry, type Warn } from "./entry.ts";
 import type { RecordFormat } from "./format.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
+
+export type JsonObject = Extract<Json, { kind: "object" }>;
 
 export interface RecordSource {
   readonly format: RecordFormat;
@@ -36,6 +38,9 @@ const METADATA = /^(?:kind|v|(?:create_|mod_)?revision|version|found|served_by|c
 /** Consul's fields that kvd has no place for, each with its default. */
 const LOST_FROM_CONSUL = { flags: 0, namespace: "default", partition: "default" };
 const CONSUL_METADATA = /^(?:(?:lock|create|modify)index|session|flags|namespace|partition)$/;
+
+/** More than the fields and metadata of any format, so a larger object has an unknown name among its first. */
+export const KNOWN_NAMES_MAX = 32;
 
 /** Control characters, zero-width ones that no script needs, and unusual spaces at either end. They come from web pages and joined files. */
 const INVISIBLE = /(?![\t\n\r])[\p{Cc}\u200b\u2060\ufeff]|^\p{Cf}|^[^\S ]|[^\S ]$/u;
@@ -74,8 +79,9 @@ export function entryOfRecord(
 ): FoundEntry {
   if (json.kind !== "object") throw hinted("format", usageError(`${where} is not a JSON object`));
   // Consul's HTTP API and PowerShell capitalize the names.
-  const members = new Map([...json.members].map(([name, { value }]) => [name.toLowerCase(), value]));
-  if (members.size < json.members.size) throw usageError(`${where} has a field in two spellings: remove one`);
+  const written = [...membersOf(json).take(KNOWN_NAMES_MAX)];
+  const members = new Map(written.map(([name, value]) => [name.toLowerCase(), value]));
+  if (members.size < written.length) throw usageError(`${where} has a field in two spellings: remove one`);
   const names = [...members.keys()];
   if (!isNamed) refuseEtcd(names, where);
   if (members.has("name") && !members.has("key"))
@@ -94,6 +100,19 @@ export function entryOfRecord(
         `${where} has a ${name} that is not base64, so ${format} did not export it: read it as json`,
       );
   return entryOfFields(format === "etcd" ? etcdFields(fields) : consulFields(fields, where, warn), where);
+}
+
+/** Unlike `members`, this keeps nothing: an object can have millions. Refuses a name that fits in no key. */
+export function* membersOf({ tokens, token }: JsonObject): Generator<readonly [string, Json]> {
+  for (let name = token + 1; name < tokens.after(token); name = tokens.after(name + 1))
+    yield [checkedName(tokens.nameOf(name)), jsonOf(tokens, name + 1)];
+}
+
+export function checkedName(name: string): string {
+  if (name.length <= KEY_BYTES_MAX) return name;
+  throw usageError(
+    `a name that begins with ${JSON.stringify(name.slice(0, 60))} exceeds ${KEY_BYTES_MAX} bytes`,
+  );
 }
 
 function marked(found: FoundEntry, names: readonly string[], bare: BareShape): FoundEntry {
@@ -129,15 +148,13 @@ function consulFields({ value, ...fields }: Fields, where: string, warn: Warn): 
 
 /** A value other than a string or null becomes its JSON text, so that a number keeps its digits. */
 export function storedValueOf(json: Json): unknown {
-  return json.kind === "scalar" && /^["n]/.test(json.text) ? nativeOf(json) : jsonText(json);
+  if (json.kind !== "scalar") return Buffer.from(printJson(json)).toString();
+  return /^["n]/.test(json.text) ? nativeOf(json) : json.text;
 }
 
+/** No field is an array or an object, so these are not decoded. */
 function nativeOf(json: Json): unknown {
-  return JSON.parse(jsonText(json));
-}
-
-function jsonText(json: Json): string {
-  return json.kind === "scalar" ? json.text : Buffer.from(printJson(json)).toString();
+  return json.kind === "scalar" ? JSON.parse(json.text) : json;
 }
 
 /** An entry of a file that people type. */

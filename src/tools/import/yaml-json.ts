@@ -19,17 +19,15 @@ import {
   type YAMLError,
   type YAMLMap,
 } from "yaml";
-import { assert } from "../../core/base/assert.ts";
 import { usageError } from "../../core/base/program-error.ts";
 import { DEPTH_MAX } from "../../core/kv/arguments/json-grammar.ts";
-import { type Json, parseJson } from "../../core/kv/arguments/json-text.ts";
 
 const CHARACTERS_MAX = 4 * 1024 * 1024;
 /** The parser needs up to 300 bytes for each token. A line such as `  name: value` has eight. */
 const TOKENS_MAX = 1_000_000;
-/** A few lines of aliases can stand for billions of values. Each value counts with its length, and with `NODE_WEIGHT`. */
-const EXPANDED_WEIGHT_MAX = 16 * CHARACTERS_MAX;
-const NODE_WEIGHT = 32;
+/** A few lines of aliases can stand for billions of values. Each value counts with its JSON text, and with `NODE_WEIGHT`. */
+const EXPANDED_BYTES_MAX = 16 * CHARACTERS_MAX;
+const NODE_WEIGHT = 28;
 /** With a tag such as `!vault`, the text is not the value. */
 const TAG_CODES = ["TAG_RESOLVE_FAILED", "BAD_COLLECTION_TYPE"];
 /** These messages quote the input, which may be a secret. */
@@ -38,9 +36,10 @@ const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 
 /** Null stands for an omitted key or value. */
 type Part = Node | null;
+type Report = (source: unknown, code: string, message: string, isWarning?: boolean) => void;
 
 /** Throws a usage error that names the line. */
-export function jsonOfYaml(text: string, splitsLists: boolean): Json {
+export function jsonOfYaml(text: string, splitsLists: boolean): Buffer {
   if (text.length > CHARACTERS_MAX)
     throw usageError(
       `the input exceeds ${CHARACTERS_MAX} characters, the limit for YAML: convert it to JSON`,
@@ -50,23 +49,25 @@ export function jsonOfYaml(text: string, splitsLists: boolean): Json {
     usageError(`line ${lines.linePos(offset).line}: ${reason}`);
   // The parser's own duplicate key check takes quadratic time.
   const composer = new Composer({ merge: true, uniqueKeys: false });
-  const documents = [...composer.compose(syntaxOf(text, lines, refusal))];
-  const [error] = documents.flatMap(({ errors, warnings }) => [
-    ...errors,
-    ...warnings.filter(({ code }) => TAG_CODES.includes(code)),
-  ]);
-  if (error !== undefined) throw refusal(error.pos[0], reasonOf(error));
-  const [first, second] = documents.filter(({ contents }) => !isOmitted(contents));
+  // It cannot stop at an error, and would keep millions. So it gets only the first of each kind.
+  const kinds = new Set<string>();
+  const isFirst = (kind: string): boolean => kinds.size < kinds.add(kind).size;
+  const report: Report = composer["onError"];
+  composer["onError"] = (...error: Parameters<Report>) =>
+    isFirst(`${error[1]} ${error[3]}`) && report(...error);
+  const syntax = syntaxOf(text, lines, refusal).filter(({ type }) => type !== "error" || isFirst(type));
+  const [first, second] = composer.compose(syntax).filter(({ contents, errors, warnings }) => {
+    const error = errors[0] ?? warnings.find(({ code }) => TAG_CODES.includes(code));
+    if (error !== undefined) throw refusal(error.pos[0], reasonOf(error));
+    return !isOmitted(contents);
+  });
   if (second !== undefined)
     throw refusal(
       second.range[0],
       "a second document begins here: to store the file whole, apply its directory; or split it, and pass the parts that you need as layers",
     );
-  const converter =
-    first && new Converter(first, splitsLists, (node, reason) => refusal(node?.range?.[0] ?? 0, reason));
-  const json = parseJson(Buffer.from(converter?.jsonOf(first?.contents ?? null, 0, false) ?? "{}"));
-  assert(typeof json !== "string", "the converter writes valid JSON");
-  return json;
+  if (first === undefined) return Buffer.from("{}");
+  return new Converter(first, splitsLists, (node, reason) => refusal(node?.range?.[0] ?? 0, reason)).json;
 }
 
 /** Checks the limits as it reads, because the parser itself would run out of memory or stack. */
@@ -107,7 +108,10 @@ class Converter {
   readonly #targets = new Map<Alias, Exclude<Node, Alias>>();
   readonly #refusal: (node: Part, reason: string) => Error;
   readonly #splitsLists: boolean;
-  #weight = 0;
+  /** Outside the heap, which the document can fill. Only the pages that are written take memory. */
+  readonly #bytes = Buffer.allocUnsafe(EXPANDED_BYTES_MAX);
+  #length = 0;
+  #nodes = 0;
 
   constructor(document: Document, splitsLists: boolean, refusal: (node: Part, reason: string) => Error) {
     this.#splitsLists = splitsLists;
@@ -127,17 +131,32 @@ class Converter {
         else if (node.anchor !== undefined) anchors.set(node.anchor, node);
       },
     });
+    this.#convert(document.contents, 0, false);
+  }
+
+  get json(): Buffer {
+    return this.#bytes.subarray(0, this.#length);
   }
 
   /** Inside a value that is stored as JSON text, `False` has to become `false`. */
-  jsonOf(part: Part, depth: number, isInJson: boolean): string {
+  #convert(part: Part, depth: number, isInJson: boolean): void {
     const node = this.#resolved(part, depth);
-    if (node === null) return "null";
-    if (isScalar(node)) return jsonOfScalar(node, isInJson);
-    if (!isMap(node))
-      return `[${node.items.map((item) => this.jsonOf(item as Part, depth + 1, !this.#splitsLists))}]`;
-    const members = [...this.#membersOf(node, depth)];
-    return `{${members.map(([name, value]) => `${JSON.stringify(name)}:${this.jsonOf(value, depth + 1, isInJson)}`)}}`;
+    if (node === null || isScalar(node))
+      return this.#write(node ? jsonOfScalar(node, isInJson) : "null", part);
+    this.#write(isMap(node) ? "{" : "[", part);
+    let comma = "";
+    for (const [name, value] of isMap(node) ? this.#membersOf(node, depth) : node.items.entries()) {
+      this.#write(isMap(node) ? `${comma}${JSON.stringify(name)}:` : comma, part);
+      this.#convert(value as Part, depth + 1, isMap(node) ? isInJson : !this.#splitsLists);
+      comma = ",";
+    }
+    this.#write(isMap(node) ? "}" : "]", part);
+  }
+
+  #write(text: string, part: Part): void {
+    if (this.#length + Buffer.byteLength(text) + this.#nodes * NODE_WEIGHT > EXPANDED_BYTES_MAX)
+      throw this.#refusal(part, "the aliases expand to too much data: use fewer, or write the values out");
+    this.#length += this.#bytes.write(text, this.#length);
   }
 
   /** A map's own members override those that it merges with `<<`, and an earlier merge overrides a later one. */
@@ -167,9 +186,9 @@ class Converter {
 
   #resolved(part: Part, depth: number): Exclude<Part, Alias> {
     const node = isAlias(part) ? (this.#targets.get(part) ?? null) : part;
-    this.#weight += NODE_WEIGHT + (isScalar(node) ? textOf(node).length : 0);
-    if (this.#weight > EXPANDED_WEIGHT_MAX)
-      throw this.#refusal(part, "the aliases expand to too much data: use fewer, or write the values out");
+    this.#nodes++;
+    // A merge visits nodes without writing any.
+    this.#write("", part);
     if (depth >= DEPTH_MAX)
       throw this.#refusal(part, `the nesting exceeds ${DEPTH_MAX} levels, or an alias refers to itself`);
     return node;

@@ -268,6 +268,19 @@ t.test("long runs of odd characters are read or refused", async (t) => {
   await t.rejects(read("redis", `"a",${run}x${run}"`), /not redis-cli --csv output/);
 });
 
+t.test("a row, a setting or a field that is too long is refused before it is decoded", async (t) => {
+  const long = "\\n".repeat(5_000_001);
+  for (const [format, text] of [
+    ["csv", `key,value\na,"${'""'.repeat(5_000_001)}"`],
+    ["redis", `\n"a","${long}"`],
+    ["env", `\na="${long}"`],
+    ["properties", `\na=${long}`],
+  ] as const)
+    t.match(await refusal(format, text), /line 2 is longer than 10000000 characters$/, format);
+  t.match(await refusal("json", "[".repeat(200)), /nested deeper than 128/);
+  t.ok((await refusal("json", `[{"key":"${long}","value":""}]`)).length < 10_000, "the key is cut short");
+});
+
 t.test("a properties file is read as Java reads it", async (t) => {
   const text = String.raw`! a comment does not continue \
 db.url = jdbc\:h2\:mem

@@ -26,11 +26,13 @@ export async function sourceOf(run: Run): Promise<Source> {
   const layers: Source[] = [];
   for (const path of paths)
     layers.push(
-      await layerOf({ ...run, args: args.with("file", path) }, prefix).catch((error: unknown) => {
-        if (paths.length > 1 && error instanceof ProgramError && !error.message.includes(path))
-          error.message = `${printable(path)}: ${error.message}`;
-        throw error;
-      }),
+      await layerOf({ ...run, args: args.with("file", path) }, prefix, layers.at(-1)).catch(
+        (error: unknown) => {
+          if (paths.length > 1 && error instanceof ProgramError && !error.message.includes(path))
+            error.message = `${printable(path)}: ${error.message}`;
+          throw error;
+        },
+      ),
     );
   // A step that failed to write its file must not prune that file's settings.
   const empty =
@@ -60,10 +62,11 @@ function storedSource(args: Arguments, prefix: Uint8Array): Source {
   return new Source(prefix, from);
 }
 
-async function layerOf(run: Run, prefix: Uint8Array): Promise<Source> {
+async function layerOf(run: Run, prefix: Uint8Array, before: Source | undefined): Promise<Source> {
   const { args } = run;
   const path = args.text("file");
-  const source = new Source(prefix, args.has("strip") ? keyBoundOf(args, args.text("strip")) : EMPTY_BYTES);
+  const strip = args.has("strip") ? keyBoundOf(args, args.text("strip")) : EMPTY_BYTES;
+  const source = new Source(prefix, strip, before);
   const found = path === "-" ? undefined : statsOf(checkedPath(path, "the source"));
   if (found?.isDirectory() || found?.isFile()) refuseEscapingSource(path);
   if (found?.isDirectory()) {

@@ -1,10 +1,11 @@
 import { execFileSync } from "node:child_process";
-import { mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, symlinkSync, truncateSync, writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import t from "tap";
 import { sourceOf } from "../../../../src/cli/kvcli/config/apply-source.ts";
 import { Arguments } from "../../../../src/cli/shared/program/command.ts";
+import { VALUE_BYTES_MAX } from "../../../../src/core/base/limits.ts";
 import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
 import { tempDirectory } from "../../../framework/scope.ts";
 
@@ -118,7 +119,7 @@ t.test("a file that is ambiguous or explosive is refused with its cause", async 
       Array.from({ length: 2500 }, (_, at) => `${" ".repeat(at)}a:\n`).join(""),
       /^line 1\d\d: the nesting/,
     ],
-    ["c.json", `{${'"a":1,'.repeat(1e6 + 1)}`, /exceeds 1000000 fields/],
+    ["c.json", `{${'"a":1,'.repeat(4e6 + 1)}`, /exceeds 4000000 fields/],
     ["c.yaml", "a: *secret\n", /alias has no anchor/],
     ["c.yaml", "a: &secret\n", /anchor has no value/],
     ["c.yaml", "a: !vault x\n", /tag is not supported/],
@@ -132,6 +133,16 @@ t.test("a file that is ambiguous or explosive is refused with its cause", async 
     ["c.jsonl", '{"key":"a","value":"1","ttl_ms":1000}\n', /has a lease or a TTL/],
   ] as const)
     await t.rejects(readFile(name, text), cause);
+});
+
+t.test("the limit of 256 MiB is for all sources together", async (t) => {
+  const files = Array.from({ length: 90 }, (_, at) => [`${at}`, ""] as const);
+  const directory = saved(Object.fromEntries(files));
+  for (const [name] of files) truncateSync(join(directory, name), VALUE_BYTES_MAX);
+  const args = (...source: string[]) => new Arguments({ prefix: "p/", source });
+  const run = { terminal: new FakeTerminal(), argv: [] };
+  t.equal((await sourceOf({ ...run, args: args(directory) })).values.size, 90);
+  await t.rejects(sourceOf({ ...run, args: args(directory, directory) }), /exceeds 268435456 bytes/);
 });
 
 t.test("a directory has a key for each file that is not hidden, with its bytes", async (t) => {
