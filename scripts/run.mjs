@@ -27,7 +27,7 @@ const PROGRAMS = {
     ],
     memory: [
       "test/checks/memory/command.ts",
-      "sends the largest requests, a thousand at once, and measures memory",
+      "measures memory under the largest requests, and with each count at its limit",
     ],
     "disk-faults": [
       "test/checks/disk-faults/command.ts",

@@ -129,12 +129,13 @@ export function onScratchCluster(
     const cluster = await DevCluster.up({ ...options, dir: join(directory, "nodes") });
     // The check may have started nodes through another object, so this reads their processes from the file.
     const down = (): Promise<void> => DevCluster.open({ dir: cluster.dir }).down();
-    for (const signal of ["SIGINT", "SIGTERM"])
-      process.on(signal, () => down().then(() => process.exit(EXIT.failed)));
+    const onSignal = (): Promise<void> => down().then(() => process.exit(EXIT.failed));
+    process.on("SIGINT", onSignal).on("SIGTERM", onSignal);
     try {
       return await check(cluster, directory);
     } finally {
       await down();
+      process.off("SIGINT", onSignal).off("SIGTERM", onSignal);
     }
   });
 }

@@ -164,6 +164,7 @@ tools/import/csv-entries.ts:
 tools/import/document-entries.ts:
   is null, so it gets no key: a null is no value
 tools/import/entries.ts:
+  warning: it passes on the warnings of the first pass over the input
   is duplicated: a shell, dotenv and Java use the last value too
 tools/import/importer.ts:
   a dry run detects duplicates only: nothing is written

@@ -81,7 +81,8 @@ export class Source {
   /** Takes in what an earlier source has and this one does not replace. */
   layOver(earlier: Source): this {
     // A map merges with an earlier map, but replaces a list that has a key for each item.
-    const isMapped = (name: string): boolean => earlier.roles.get(name) === "cleared" && this.#isFolder(name);
+    const isMapped = (name: string): boolean =>
+      earlier.roles.get(name) === "cleared" && this.#hasKeysBelow(name);
     const stays = (key: string): boolean =>
       !this.replaces(key, earlier.values.get(key)) && !this.#above(key).some(isMapped);
     const roles = [...earlier.roles].filter(([key]) => stays(key));
@@ -98,7 +99,7 @@ export class Source {
   replaces(key: string, value: Uint8Array | undefined): boolean {
     const place = value && isEmptyMap(key, value) ? key.slice(0, -1) : key;
     const decides = (name: string): boolean => this.values.has(name) || this.roles.get(name) === "cleared";
-    return this.#isFolder(place) || decides(key) || this.#above(key).some(decides);
+    return this.#hasKeysBelow(place) || decides(key) || this.#above(key).some(decides);
   }
 
   /** Whether the key is that of a hidden file, or is below a hidden directory. */
@@ -128,7 +129,7 @@ export class Source {
     return names;
   }
 
-  #isFolder(name: string): boolean {
+  #hasKeysBelow(name: string): boolean {
     this.#sorted ??= [...this.values.keys()].sort();
     const start = `${name}/`;
     const next = this.#sorted[firstAtLeast(this.#sorted, start, (key) => key)];

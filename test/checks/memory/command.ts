@@ -6,6 +6,7 @@ import { openClient } from "../../../src/client/open.ts";
 import type { DevCluster } from "../../../src/tools/dev/cluster.ts";
 import {
   type Faults,
+  OPTIONAL_WHOLE,
   onScratchCluster,
   positive,
   runCheck,
@@ -14,11 +15,13 @@ import {
   whole,
 } from "../../framework/long-check.ts";
 import { childrenOf, usageOf } from "../../framework/processes/process-usage.ts";
-import type { Sighting } from "./bystander.ts";
+import type { Interface, Sighting } from "./bystander.ts";
 import { CASES, type Case, shard, shardedCases } from "./cases.ts";
-import { SERVED, type Send, sendersOf } from "./senders.ts";
+import { COUNTS, type Count, WATCHED } from "./counts.ts";
+import { outcomeOf, SERVED, type Send, sendersOf } from "./senders.ts";
 
-const USAGE = `npm run check -- memory [--only CASE[:INTERFACE]]... [--groups 0] [--seconds 2.5] [--node-mb 500] [--gateway-mb 600]
+const USAGE = `npm run check -- memory [--only CASE[:INTERFACE]]... [--groups 0] [--seconds 2.5] [--at-most N]
+                          [--node-mb 500] [--gateway-mb 600]
 
 Sends the largest permitted form of each operation and read to three encrypted nodes: alone, then a
 thousand at once over one connection, and over many. A burst ends after --seconds. Then it kills the
@@ -28,12 +31,23 @@ if a request fails alone, or if another client loses its lease.
 The interfaces are library, http, grpc and json. The cases are:
 ${namesOf(CASES)}
 
+Next, a new cluster holds each count in the manual's tables of limits at its maximum, or at --at-most,
+and restarts. What does not fit must get a retryable refusal, and no renewal or read of another client
+may fail. The connections need a hard limit of 17,000 file descriptors. \`--only counts\` selects all of:
+${namesOf(COUNTS)}
+
 With --groups, each node is a member of that many shard groups, and these cases load them all at once:
 ${namesOf(shardedCases([]))}`;
 
 const BURST = 1_000;
 const TIMEOUT_MS = 60_000;
 const MEANWHILE_MS = 1_000;
+/** Long enough for a lease to be lost. */
+const HOLD_MS = 12_000;
+/** The check's own clients take up to this many of each count. */
+const OWN = 16;
+/** Also as an HTTP status, and as the gRPC codes `ResourceExhausted` and `Unavailable`. A timeout is no refusal. */
+const REFUSAL = /^(?:overloaded|429|503|grpc (?:8|14))$|too many requests/;
 const SETTLE = { polls: 50, pollMs: 100, idleUs: 20_000 };
 const ROUNDS = [
   { name: "alone", count: 1, isSpread: false },
@@ -45,6 +59,7 @@ interface Settings {
   readonly only: readonly string[];
   readonly groups: number;
   readonly seconds: number;
+  readonly "at-most": number | undefined;
   readonly "node-mb": number;
   readonly "gateway-mb": number;
 }
@@ -58,11 +73,11 @@ class Trial {
   #bystander: Worker;
   #pids: readonly number[] = [];
 
-  constructor(cluster: DevCluster, admin: Client, settings: Settings) {
+  constructor(cluster: DevCluster, admin: Client, settings: Settings, interfaces: readonly Interface[]) {
     this.#cluster = cluster;
     this.#admin = admin;
     this.#settings = settings;
-    this.#bystander = this.#startBystander(true);
+    this.#bystander = this.#startBystander(interfaces);
   }
 
   async run({ name, prepare, meanwhile }: Case, through: string, send: Send): Promise<void> {
@@ -87,22 +102,64 @@ class Trial {
       // The history of the writes would fill the disk.
       await this.#admin.compact((await this.#admin.put("settled", "")).revision);
       if (count === 1 && outcomes[0] !== SERVED) this.faults.push(`${what}: the outcome is ${outcomes[0]}`);
-      await this.#judge(what, tally(outcomes));
+      this.#show(what, await this.#judge(what), tally(outcomes));
     }
   }
 
+  /** Stops adding at the first refusal or fault, so that a node without a limit cannot exhaust the machine. */
+  async hold({ name, maximum, step, perConnection, add }: Count): Promise<void> {
+    const end = new AbortController();
+    setMaxListeners(0, end.signal);
+    const site = { cluster: this.#cluster, admin: this.#admin, signal: end.signal };
+    const wanted = Math.min(maximum - OWN, this.#settings["at-most"] ?? maximum);
+    const outcomes: string[] = [];
+    const judge = async (): Promise<Sighting> => {
+      const seen = await this.#judge(name);
+      for (const failure of new Set(seen.failures))
+        this.faults.push(`${name}: the bystander failed on ${failure}`);
+      return seen;
+    };
+    await judge();
+    for (
+      let isRefused = false;
+      outcomes.length < wanted && !isRefused && this.faults.length === 0;
+      await judge()
+    ) {
+      const added = await Promise.race([
+        add(site, outcomes.length, Math.min(step, wanted - outcomes.length)).catch((error) => [`${error}`]),
+        sleep(2 * TIMEOUT_MS, ["no answer"], { ref: false }),
+      ]);
+      outcomes.push(...added);
+      isRefused = added.some((outcome) => outcome !== SERVED);
+    }
+    const served = outcomes.filter((outcome) => outcome === SERVED).length;
+    if (served === 0) this.faults.push(`${name}: nothing was accepted`);
+    for (const outcome of new Set(outcomes))
+      if (outcome !== SERVED && !REFUSAL.test(outcome)) this.faults.push(`${name}: an outcome is ${outcome}`);
+    const written = await outcomeOf(this.#admin.put(WATCHED, "for every watcher"));
+    if (written !== SERVED) this.faults.push(`${name}: the outcome of a put is ${written}`);
+    await sleep(HOLD_MS);
+    const { descriptors } = await judge();
+    if (perConnection !== undefined && descriptors < served / perConnection)
+      this.faults.push(`${name}: at most ${descriptors} connections are still open`);
+    end.abort();
+    this.#show(name, this.peaks, tally(outcomes));
+  }
+
   /** The members replay their logs, so a slot that needs too much memory shows again. */
-  async restart(): Promise<void> {
+  async restart(what: string): Promise<void> {
     await this.end();
     const ids = this.#cluster.list().map(({ id }) => id);
     await Promise.all(ids.map((id) => this.#cluster.kill(id)));
     for (const id of ids) this.#cluster.start(id);
-    this.#bystander = this.#startBystander(false);
+    this.#bystander = this.#startBystander([]);
     this.#pids = this.#cluster.pids();
     await this.#cluster.waitForLeader(TIMEOUT_MS);
     for (const id of ids) await this.#cluster.waitForAnswer(id, TIMEOUT_MS);
     await this.#admin.put("settled", "");
-    await this.#judge("restart", "");
+    await this.#admin.get("settled");
+    await this.#settle();
+    this.#show(what, await this.#judge(what), "");
   }
 
   async end(): Promise<void> {
@@ -120,16 +177,19 @@ class Trial {
     }
   }
 
-  #startBystander(holdsLeases: boolean): Worker {
+  #startBystander(interfaces: readonly Interface[]): Worker {
     return new Worker(new URL("bystander.js", import.meta.url), {
-      workerData: { dir: this.#cluster.dir, holdsLeases },
+      workerData: { dir: this.#cluster.dir, interfaces },
     });
   }
 
-  async #judge(what: string, outcomes: string): Promise<void> {
+  #show(what: string, seen: Trial["peaks"], outcomes: string): void {
+    console.log(`${what.padEnd(44)} ${summaryOf(seen)}  ${outcomes}`);
+  }
+
+  async #judge(what: string): Promise<Sighting> {
     this.#bystander.postMessage("report");
     const [seen] = (await once(this.#bystander, "message")) as [Sighting];
-    console.log(`${what.padEnd(44)} ${summaryOf(seen)}  ${outcomes}`);
     this.peaks.renewalMs = Math.max(this.peaks.renewalMs, seen.renewalMs);
     for (const kind of ["node", "gateway"] as const) {
       this.peaks[kind] = Math.max(this.peaks[kind], seen[kind]);
@@ -139,10 +199,11 @@ class Trial {
     if (this.#pids.some((pid) => !seen.pids.includes(pid))) this.faults.push(`${what}: a process died`);
     for (const name of seen.lostLeases) this.faults.push(`${what}: the ${name} client lost its lease`);
     this.#pids = seen.pids;
+    return seen;
   }
 }
 
-function namesOf(cases: readonly Case[]): string {
+function namesOf(cases: readonly { readonly name: string }[]): string {
   return cases.map(({ name }) => name).join(", ");
 }
 
@@ -167,33 +228,60 @@ function choose(cases: readonly Case[], { only }: Settings) {
   );
 }
 
-function check(settings: Settings): Promise<Faults> {
-  const { groups } = settings;
-  if (choose(groups > 0 ? shardedCases([]) : CASES, settings).length === 0)
-    throw new UsageError("--only names no case");
-  return onScratchCluster(
-    { name: "memory", nodes: 3, isEncrypted: true, hasEtcdApi: true },
-    async (cluster) => {
-      const admin = await openClient({ ...cluster.access, timeoutMs: TIMEOUT_MS });
-      const trial = new Trial(cluster, admin, settings);
-      try {
-        const cases = groups > 0 ? shardedCases(await shard(admin, groups)) : CASES;
-        for (const { one, through, send } of choose(cases, settings)) await trial.run(one, through, send);
-        await trial.restart();
-        console.log(`peaks: ${summaryOf(trial.peaks)}`);
-        return trial.faults;
-      } finally {
-        admin.close();
-        await trial.end();
-      }
-    },
-  );
+/** Runs `load` on a new cluster, and restarts it. */
+function onTrial(
+  what: string,
+  settings: Settings,
+  interfaces: readonly Interface[],
+  load: (trial: Trial, admin: Client) => Promise<void>,
+): Promise<Faults> {
+  const options = { name: "memory", nodes: 3, isEncrypted: true, hasEtcdApi: interfaces.includes("etcd") };
+  return onScratchCluster(options, async (cluster) => {
+    const startMs = performance.now();
+    const admin = await openClient({ ...cluster.access, timeoutMs: TIMEOUT_MS });
+    const trial = new Trial(cluster, admin, settings, interfaces);
+    try {
+      await load(trial, admin);
+      await trial.restart(`${what}, restart`);
+    } catch (error) {
+      trial.faults.push(`${what}: ${error}`);
+    }
+    admin.close();
+    await trial.end();
+    console.log(
+      `${what}: peaks in ${Math.round((performance.now() - startMs) / 1000)} s: ${summaryOf(trial.peaks)}`,
+    );
+    return trial.faults;
+  });
+}
+
+async function check(settings: Settings): Promise<Faults> {
+  const { groups, only } = settings;
+  const hasRequests = choose(groups > 0 ? shardedCases([]) : CASES, settings).length > 0;
+  const isChosen = ({ name }: Count): boolean =>
+    only.length === 0 || only.some((one) => ["counts", name, name.split(":")[0]].includes(one));
+  const counts = groups > 0 ? [] : COUNTS.filter(isChosen);
+  if (!hasRequests && counts.length === 0) throw new UsageError("--only names no case");
+  const sendAll = async (trial: Trial, admin: Client): Promise<void> => {
+    const cases = groups > 0 ? shardedCases(await shard(admin, groups)) : CASES;
+    for (const { one, through, send } of choose(cases, settings)) await trial.run(one, through, send);
+  };
+  const faults = hasRequests ? [...(await onTrial("requests", settings, ["library", "etcd"], sendAll))] : [];
+  for (const count of counts) {
+    // An etcd listener would take up to 8,192 of the gateway's descriptors.
+    const interfaces: Interface[] = count.name.endsWith(":http")
+      ? ["library", "http"]
+      : ["library", "http", "etcd"];
+    faults.push(...(await onTrial(count.name, settings, interfaces, (trial) => trial.hold(count))));
+  }
+  return faults;
 }
 
 const options = {
   only: TEXTS,
   groups: whole(0, 0),
   seconds: positive(2.5),
+  "at-most": OPTIONAL_WHOLE,
   "node-mb": whole(500),
   "gateway-mb": whole(600),
 };

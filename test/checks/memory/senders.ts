@@ -18,7 +18,7 @@ export const SERVED = "ok";
 /** The outcome of a request that was still open when its round ended. */
 const OPEN = "open";
 /** With many connections, each HTTP request has its own. The other interfaces spread theirs over this many. */
-const CONNECTIONS = 50;
+export const CONNECTIONS = 50;
 
 export interface Round {
   readonly cluster: DevCluster;
@@ -44,8 +44,15 @@ export function sendersOf({ library, http, etcd, isGrpcOnly }: Case): Readonly<R
   };
 }
 
-function times<Item>(length: number, make: (index: number) => Item): Item[] {
+export function times<Item>(length: number, make: (index: number) => Item): Item[] {
   return Array.from({ length }, (_, index) => make(index));
+}
+
+export function outcomeOf(request: Promise<unknown>): Promise<string> {
+  return request.then(
+    () => SERVED,
+    (error: unknown) => (error instanceof KvdError ? error.failure.code : `${error}`),
+  );
 }
 
 async function byLibrary(
@@ -61,10 +68,8 @@ async function byLibrary(
   while (outcomes.length < count && !signal.aborted) {
     const client = present(clients[outcomes.length % clients.length], "there is a client");
     outcomes.push(
-      send(client, { signal }).then(
-        () => SERVED,
-        (error: unknown) =>
-          signal.aborted ? OPEN : error instanceof KvdError ? error.failure.code : `${error}`,
+      outcomeOf(send(client, { signal })).then((outcome) =>
+        outcome !== SERVED && signal.aborted ? OPEN : outcome,
       ),
     );
     if (outcomes.length % CONNECTIONS === 0) await new Promise(setImmediate);
@@ -102,9 +107,12 @@ function byHttp(asked: HttpRequest, { cluster, count, signal, begin }: Round): P
   const send = (resolve: (outcome: string) => void): void => {
     const onCut = (): void => resolve(signal.aborted ? OPEN : "cut");
     const headers = { ...options.headers, Connection: "keep-alive" };
-    request({ ...options, headers, signal, agent: false }, (response) => {
+    // Without an agent, the connection stays open after the response.
+    const createConnection = () =>
+      connectTcp({ host: options.host, port: options.port, signal }).on("error", onCut);
+    request({ ...options, headers, createConnection }, (response) => {
       const status = response.statusCode ?? 0;
-      response.on("data", counter(asked.bytes, resolve)).on("error", onCut);
+      response.on("data", counter(status < 300 ? asked.bytes : undefined, resolve)).on("error", onCut);
       response.on("end", () => resolve(status >= 300 ? `${status}` : asked.bytes ? "reset" : SERVED));
     })
       .on("error", onCut)

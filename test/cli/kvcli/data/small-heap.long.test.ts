@@ -40,7 +40,7 @@ t.test("import keeps no entries in memory", async (t) => {
 });
 
 t.test(
-  "apply takes memory for the keys of a source, but not for its folders, lists or aliases",
+  "apply takes memory for the keys of a source, but not for its nesting, lists or aliases",
   async (t) => {
     const nested = (inner: string): string => `${'{"a": '.repeat(120)}${inner}${"}".repeat(120)}`;
     for (const [name, count, text] of [
