@@ -30,7 +30,6 @@ const UNFINISHED: Load = {
   commandBytes: 0,
   timeMs: 1_000_000,
   isFull: false,
-  expiries: 0,
   principals: 0,
   clusterVersion: CLUSTER_0_12,
   noSpace: undefined,

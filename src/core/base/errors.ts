@@ -16,7 +16,7 @@ export const ERROR_CODES = [
   "principal_exists", // a principal with this ID already exists
   "no_leader", // no leader is known: try again
   "not_leader", // this node is not the leader; the reply names the leader, if known
-  "overloaded", // a queue or the write buffer is full, or this client has too many results stored for retries; try again later
+  "overloaded", // a queue, the write buffer or the table of leases and expiring keys is full, or this client has too many results stored for retries; try again later
   "no_space", // the free disk space is below the reserve
   "timeout", // no reply arrived before the deadline
   "lost_leadership", // the leader proposed the write, but lost leadership before it learned the outcome

@@ -41,8 +41,12 @@ export const TTL_MS_MIN = 100;
 export const TTL_MS_MAX = 10 * 365 * 24 * 3_600_000;
 /** Maximum keys per lease. They are deleted at one revision. */
 export const LEASE_KEYS_MAX = 100_000;
-/** Maximum total number of leases and keys with a TTL. All are held in memory, at about 300 bytes each. */
+/** Maximum total number of leases and expiring keys on a node, in all of its groups. They are held in memory. */
 export const EXPIRIES_MAX = 1_000_000;
+/** Each counts as this much memory, plus the bytes of a key's name beyond `SHORT_NAME_BYTES`. */
+export const EXPIRY_BYTES = 160;
+export const SHORT_NAME_BYTES = 32;
+export const EXPIRIES_BYTES_MAX = EXPIRIES_MAX * EXPIRY_BYTES;
 /** The number of leases in a page, unless the caller wants the whole list. */
 export const LEASES_PAGE_MAX = 1000;
 /** Maximum number of leases, and of attached keys, in one reply. It also ends at `RANGE_PAGE_BYTES_MAX`. */

@@ -40,17 +40,21 @@ async function agreed<Item>(
   read: ReadPart<Item>,
   isSame: (left: Item, right: Item) => boolean,
 ): Promise<readonly Item[]> {
-  let before: readonly Item[] = [];
+  // Each reading overwrites the one before it, because a million leases take much memory.
+  const list: Item[] = [];
   for (let reading = 0; reading < READINGS_MAX; reading++) {
-    let { items, more } = await read();
-    if (!more) return items;
-    while (more) {
-      const next = await read(items.at(-1));
-      [items, more] = [items.concat(next.items), next.more];
+    let [count, isUnchanged] = [0, true];
+    for (let more = true; more;) {
+      const part = await read(list[count - 1]);
+      if (count === 0 && !part.more) return part.items;
+      for (const item of part.items) {
+        isUnchanged &&= count < list.length && isSame(item, list[count] as Item);
+        list[count++] = item;
+      }
+      more = part.more;
     }
-    if (items.length === before.length && items.every((item, at) => isSame(item, before[at] as Item)))
-      return items;
-    before = items;
+    if (isUnchanged && count === list.length) return list;
+    list.length = count;
   }
   const message = "the list is too long for one reply, and changed each time that it was read; try again";
   throw new KvdError(failure("overloaded", "not_applied", message));

@@ -164,9 +164,9 @@ export function versionNeeded(operation: Operation): ClusterVersion {
   return declarationOf(operation).versionNeeded(operation);
 }
 
-/** Whether the operation can add leases or expiring keys. */
-export function addsExpiries(operation: Operation): boolean {
-  return declarationOf(operation).addsExpiries(operation);
+/** The keys that the operation can give a TTL or a lease. An empty one stands for a new lease. */
+export function expiringKeys(operation: Operation): readonly Uint8Array[] {
+  return declarationOf(operation).expiringKeys(operation);
 }
 
 /** Whether the operation may be audited. */

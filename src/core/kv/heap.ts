@@ -16,19 +16,6 @@ export class Heap<Item> {
     return this.#items[0];
   }
 
-  /** Yields the items in order, without removing them. */
-  *ascending(): Iterable<Item> {
-    const items = this.#items;
-    const pending = new Heap<number>((left, right) =>
-      this.#isBelow(items[left] as Item, items[right] as Item),
-    );
-    if (items.length > 0) pending.push(0);
-    for (let index = pending.pop(); index !== undefined; index = pending.pop()) {
-      yield items[index] as Item;
-      for (const child of [2 * index + 1, 2 * index + 2]) if (child < items.length) pending.push(child);
-    }
-  }
-
   push(item: Item): void {
     const items = this.#items;
     let index = items.length;

@@ -238,19 +238,9 @@ export class Machine {
   }
 
   /** Leases and key expiries as of the last applied slot. */
-  get expiries(): Pick<
+  get expiries(): Omit<
     Expiries,
-    | "of"
-    | "first"
-    | "lease"
-    | "aliveLease"
-    | "grantRevision"
-    | "leasesFrom"
-    | "keysHeld"
-    | "keyBytesHeld"
-    | "keysOf"
-    | "dueBy"
-    | "size"
+    `set${string}` | `take${string}` | "touch" | "postponeLeases" | "removeLease" | "suspendFirst" | "resume"
   > {
     return this.#expiries;
   }

@@ -32,6 +32,8 @@ export const ALARM_KINDS = {
   overloaded: "warning",
   /** The results stored for retries are near their memory limit, and the leader refuses a client's writes. */
   results_full: "warning",
+  /** The leases and expiring keys are at their limit, and the leader refuses new ones. */
+  expiries_full: "warning",
   /** The member runs from a copy of its directory, and does not vote yet. */
   copied: "warning",
   /** Two members reject each other's handshakes, or the path MTU between them is too small. */

@@ -10,7 +10,7 @@ import {
 } from "./clients/common-fields.ts";
 import { EVENT, eventsBody, eventsField } from "./clients/history-fields.ts";
 import { rangeField, rangeReplyBody, recordAnswerField, recordBody } from "./clients/key-fields.ts";
-import { LEASE } from "./clients/lease-fields.ts";
+import { LEASE, LEASES_REPLY } from "./clients/lease-fields.ts";
 import { MEMBERS_VIEW } from "./clients/member-fields.ts";
 import { PRINCIPAL } from "./clients/principal-fields.ts";
 import { type FreshnessBody, freshnessBody, hasFreshness, withFreshness } from "./clients/read-fields.ts";
@@ -121,9 +121,10 @@ export const REPLIES: { readonly [Kind in ReplyBody["kind"]]: Declaration<Answer
   }),
   leases: bounded(
     LEASES_REPLY_MAX + OTHER_FIELDS_MAX.read,
-    declared(TYPE.leasesReply, kvd.LeasesReply, {
+    declared(TYPE.leasesReply, LEASES_REPLY, {
       kind: () => "leases",
       leases: each(LEASE),
+      encoded: optional(() => undefined),
       more: unchecked,
     }),
   ),

@@ -99,7 +99,13 @@ export type ReplyBody =
   /** `timeLeftMs` is the remaining lifetime of an expiring key. */
   | { readonly kind: "record"; readonly record: KeyRecord | undefined; readonly timeLeftMs?: number }
   | { readonly kind: "floor"; readonly floor: number; readonly compacted: number }
-  | { readonly kind: "leases"; readonly leases: readonly LeaseItem[]; readonly more: boolean }
+  /** A node sends the leases as `encoded`, and its clients decode them as `leases`. */
+  | {
+      readonly kind: "leases";
+      readonly leases: readonly LeaseItem[];
+      readonly more: boolean;
+      readonly encoded?: Uint8Array;
+    }
   /** Sorted by id. */
   | { readonly kind: "principals"; readonly principals: readonly PrincipalItem[] }
   /** `nextKey` is the start of the next page of a scoped range. Such a page may be empty even if more keys follow. */

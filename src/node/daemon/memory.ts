@@ -19,6 +19,9 @@ const PRESSURE_BYTES = 80 * 1024 * 1024;
 /** Buffers beyond this size do not raise the garbage that may pile up between two full collections. */
 const PACING_BUFFER_BYTES_MAX = 96 * 1024 * 1024;
 
+/** Only large tables, such as a million leases, take the heap beyond this size. Their node has less room for garbage. */
+const SMALL_HEAP_BYTES = 96 * 1024 * 1024;
+
 /** Thread stacks count against the data limit too. A single node with large values crashes at about half of this or less. */
 const DATA_HEADROOM_BYTES_MIN = 448 * 1024 * 1024;
 
@@ -47,7 +50,7 @@ export function holdYoungGeneration(): void {
  * Limits uncollected garbage in this process and its threads, regardless of how it was started.
  *
  * Most of that garbage is buffers, and the C allocator retains their peak memory. V8 counts buffers against the limit
- * of a small heap, and by itself would mark all of it about once a second under load. So the heap may double between
+ * of a small heap, and by itself would mark all of it about once a second under load. So a small heap may double between
  * full collections. Fourfold growth would halve their number again, but cost the gateway 40 MiB. Under light load the
  * limit takes minutes to reach, so a timer collects earlier and releases the freed pages.
  *
@@ -88,7 +91,7 @@ function followCollections(flag: string, wanted: () => number): void {
 function heapGrowthPercent(): number {
   const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
   const share = (heapBytes + Math.min(bufferBytes, PACING_BUFFER_BYTES_MAX)) / (heapBytes + bufferBytes);
-  return 10 * Math.ceil(10 * share);
+  return 10 * Math.max(2, Math.ceil(10 * share * Math.min(1, SMALL_HEAP_BYTES / heapBytes) ** 2));
 }
 
 /** V8 reads `--max-semi-space-size` only at startup. It also shrinks an idle generation, which must be able to grow back. */

@@ -41,7 +41,7 @@ import { Relay } from "./requests/relay.ts";
 import { Router } from "./requests/router.ts";
 import { Space } from "./space/space.ts";
 import { State } from "./state/state.ts";
-import { ResultLevels } from "./writes/result-levels.ts";
+import { MemoryLevels } from "./writes/memory-levels.ts";
 
 /** Ten thousand clients, and some capacity for members and operators. */
 const LINKS_MAX = 10_240;
@@ -343,7 +343,10 @@ export class KvdNode {
 function openHealth(
   options: NodeOptions,
   deps: NodeDeps,
-): Pick<GroupHost, "counters" | "alarms" | "space" | "measures" | "load" | "refusals" | "resultLevels"> {
+): Pick<
+  GroupHost,
+  "counters" | "alarms" | "space" | "measures" | "load" | "refusals" | `${"result" | "expiry"}Levels`
+> {
   const { clock, log, disk, storage } = deps;
   const counters = new Counters();
   const alarms = new Alarms(ownMember(storage.identity).name, log);
@@ -355,7 +358,8 @@ function openHealth(
     space,
     measures,
     load: new Load(clock.nowMs()),
-    resultLevels: new ResultLevels(),
+    resultLevels: new MemoryLevels(),
+    expiryLevels: new MemoryLevels(),
     refusals: new Refusals(clock, counters, log),
   };
 }

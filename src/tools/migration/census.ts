@@ -1,6 +1,7 @@
-import { EXPIRIES_MAX, LEASE_KEYS_MAX } from "../../core/base/limits.ts";
+import { EXPIRIES_BYTES_MAX, EXPIRIES_MAX, EXPIRY_BYTES, LEASE_KEYS_MAX } from "../../core/base/limits.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import { invalidKeyReason, invalidValueReason } from "../../core/kv/arguments/invalid-reasons.ts";
+import { expiryBytes } from "../../core/kv/expiries.ts";
 import { showEtcdLeaseId } from "../../core/kv/lease-id.ts";
 import type { KeyValue } from "../../system/etcd-protocol/messages.generated.ts";
 import { showKey } from "../../system/text/key-text.ts";
@@ -18,12 +19,16 @@ export class Census {
   readonly keysOfLease = new Map<bigint, number>();
   readonly #shown: string[] = [];
   #misfits = 0;
+  #leasedBytes = 0;
 
   addKey(item: Pick<KeyValue, "key" | "value" | "lease">): void {
     const { key, value, lease } = item;
     this.keys++;
     this.bytes += key.length + value.length;
-    if (lease !== 0n) this.addLease(lease, 1);
+    if (lease !== 0n) {
+      this.#leasedBytes += expiryBytes(key);
+      this.addLease(lease, 1);
+    }
     const reason =
       this.keysOfLease.get(lease) === LEASE_KEYS_MAX + 1
         ? `its lease ${showEtcdLeaseId(lease)} has more than ${LEASE_KEYS_MAX} keys, which is the limit`
@@ -35,8 +40,10 @@ export class Census {
   addLease(lease: bigint, keys = 0): void {
     this.keysOfLease.set(lease, (this.keysOfLease.get(lease) ?? 0) + keys);
     this.leasedKeys += keys;
-    if (this.leasedKeys + this.keysOfLease.size > EXPIRIES_MAX)
-      throw misfit([`etcd has more than ${EXPIRIES_MAX} leases and keys with a lease, which is kvd's limit`]);
+    if (this.#leasedBytes + EXPIRY_BYTES * this.keysOfLease.size <= EXPIRIES_BYTES_MAX) return;
+    const count = this.leasedKeys + this.keysOfLease.size - 1;
+    const names = count < EXPIRIES_MAX ? " for names of this length" : "";
+    throw misfit([`etcd has more than ${count} leases and keys with a lease, which is kvd's limit${names}`]);
   }
 
   addMisfit(name: Uint8Array, reason: string): void {

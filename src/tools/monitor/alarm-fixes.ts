@@ -14,6 +14,7 @@ export function alarmFix({ kind, member }: Pick<Alarm, "kind" | "member">): stri
     overloaded: "find the busiest client with kvadm top, and throttle it",
     results_full:
       "have the named client send fewer writes with an idempotency key; results expire within 17 minutes",
+    expiries_full: "revoke unused leases, delete expiring keys, or use shorter TTLs",
     copied: "start all other voters",
     link_failed:
       "check the path with kvadm net; give a refused node its own data directory back, or replace it",

@@ -36,7 +36,7 @@ t.test("an ending lease's keys are returned in order, excluding detached ones", 
   t.same([...expiries.keysOf(1)].slice(0, 2), [text("a"), text("c")]);
   t.same([...expiries.keysOf(1, text("a"))][0], text("c"));
   const gone: string[] = [];
-  for (let key = expiries.nextEnding(1); key !== undefined; key = expiries.nextEnding(1)) {
+  for (let [key] = expiries.keysOf(1); key !== undefined; [key] = expiries.keysOf(1)) {
     gone.push(Buffer.from(key).toString());
     expiries.set(gone.at(-1) as string, undefined);
     if (gone.length === 1) expiries.set("c", { kind: "ttl", expiresMs: 5 });

@@ -31,6 +31,7 @@ import { encodeHelloReply } from "../../../src/core/wire/members/hello-codec.ts"
 import type { OfferedSnapshot, Reply, ReplyBody } from "../../../src/core/wire/reply-messages.ts";
 import type { Request } from "../../../src/core/wire/request-messages.ts";
 import type { LeaderHint, NodeStatus } from "../../../src/core/wire/status-messages.ts";
+import { leasesAnswer } from "../../../src/node/runtime/reads/leases-answer.ts";
 import { isPast, pastAnswer } from "../../../src/node/runtime/reads/past-answer.ts";
 import { readAnswer } from "../../../src/node/runtime/reads/read-answer.ts";
 import type { ReadRequest } from "../../../src/node/runtime/reads/waiting-reads.ts";
@@ -99,13 +100,9 @@ export class World implements Clock, Timers, Random {
         ),
         "it is found",
       );
-    return readAnswer(request, {
-      state,
-      revision,
-      machine: this.#machine,
-      time: { timeMs: nowMs },
-      bounds: BOUNDS,
-    });
+    const source = { state, revision, machine: this.#machine, time: clocks.time, bounds: BOUNDS };
+    if (request.kind !== "leases") return readAnswer(request, source);
+    return present(leasesAnswer(request, source).run(new WorkBudget(new Bound(1e9))), "it is found");
   }
 
   /** Applies a command in the next slot. */

@@ -19,8 +19,8 @@ t.test("each operation declares what it does in the model", async (t) => {
       const { records, ends, leases } = perform(new ReferenceStore(), operation).store;
       if (declared.changedKeysMax(operation) !== keysMaxOf(operation)) wrong.add(`${kind}: changedKeysMax`);
       if (records.size > 0 && !declared.needsSpace(operation)) wrong.add(`${kind}: needsSpace`);
-      if (ends.size + leases.size > 0 && !declared.addsExpiries(operation))
-        wrong.add(`${kind}: addsExpiries`);
+      if (ends.size + leases.size > declared.expiringKeys(operation).length)
+        wrong.add(`${kind}: expiringKeys`);
     }
   }
   t.same([...wrong], []);

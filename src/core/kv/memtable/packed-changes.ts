@@ -14,7 +14,7 @@ import {
 import type { FastChange, FastPut } from "../history/fast-puts.ts";
 import type { KeyHead, KeyInterval, KeyRecord } from "../key-record.ts";
 import { keyText, textBytes } from "../key-text.ts";
-import { SortedKeys } from "../sorted-keys.ts";
+import { SortedList } from "../sorted-list.ts";
 import type { EventRow, KeyRow } from "../state.ts";
 import { KeyHeads, SHORT_KEY_BYTES_MAX } from "./key-heads.ts";
 import { KeyIndex, keyHash, NOWHERE, type NumberedKeys } from "./key-index.ts";
@@ -57,7 +57,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
   readonly #index: KeyIndex = new KeyIndex(this);
   readonly #heads = new KeyHeads();
   /** Built lazily on the first range read, which most generations never see. */
-  #order: SortedKeys | undefined;
+  #order: SortedList<string> | undefined;
   #writer: FieldWriter | undefined;
   /** A view of the last block. */
   #view: DataView = NO_BLOCK;
@@ -174,10 +174,10 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
   }
 
   /** Starts maintaining key order for range reads. */
-  keepOrder(): SortedKeys {
+  keepOrder(): SortedList<string> {
     if (this.#order !== undefined) return this.#order;
-    this.#order = new SortedKeys(() => true);
-    for (let number = 0; number < this.keys.length; number++) this.#order.add(keyText(this.keyOf(number)));
+    this.#order = new SortedList<string>((left, right) => left < right);
+    for (let number = 0; number < this.keys.length; number++) this.#order.set(keyText(this.keyOf(number)));
     return this.#order;
   }
 
@@ -198,7 +198,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     const number = this.keys.push(position) - 1;
     this.#heads.add(number, key);
     this.#index.add(hash);
-    this.#order?.add(keyText(key));
+    this.#order?.set(keyText(key));
     this.#bytes += ENTRY_BYTES + key.length;
     return number;
   }

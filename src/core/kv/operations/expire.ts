@@ -51,7 +51,7 @@ export function* endLease(draft: Draft, id: number, allowance: Allowance): Pausa
   const { expiries } = draft;
   const isAtOnce = hasRule(draft.clusterVersion, "atomic-lease-end");
   for (let keyBytes = 0; isAtOnce ? keyBytes <= TXN_DELETED_BYTES_MAX : leaves(allowance);) {
-    const key = expiries.nextEnding(id);
+    const [key] = expiries.keysOf(id);
     if (key === undefined) {
       expiries.removeLease(id);
       allowance.count--;

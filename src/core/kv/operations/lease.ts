@@ -1,3 +1,4 @@
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { hasRule } from "../../base/cluster-version.ts";
 import { failure } from "../../base/errors.ts";
 import { RANGE_READ_BYTES_MAX, SLOT_KEYS_MAX, VALUE_BYTES_MAX } from "../../base/limits.ts";
@@ -24,7 +25,7 @@ export const leaseGrant = operation({
   invalidReason: invalidWideIdReason,
   access: () => "leases",
   leaseIds: ({ leaseId }) => [leaseId],
-  addsExpiries: () => true,
+  expiringKeys: () => [EMPTY_BYTES],
   needsSpace: () => true,
   valueCost: READS_NO_VALUE,
   apply(grant, draft) {

@@ -4,7 +4,7 @@ import { type Failure, failure } from "../../base/errors.ts";
 import { LEASE_KEYS_MAX } from "../../base/limits.ts";
 import { covers, type Grant, prefixGrant } from "../access/grants.ts";
 import { keyAccess } from "../access/key-access.ts";
-import type { Lifetime } from "../arguments/operation-parts.ts";
+import type { Lifetime, PutEntry } from "../arguments/operation-parts.ts";
 import type { Draft } from "../draft.ts";
 import type { KeyTest } from "../expiries.ts";
 import { keyText } from "../key-text.ts";
@@ -43,6 +43,10 @@ export function usableLease(leaseId: number, owner: string | undefined, draft: D
 
 export function leaseIdsIn(lifetime: Lifetime | undefined): readonly number[] {
   return lifetime?.kind === "lease" ? [lifetime.leaseId] : [];
+}
+
+export function expiringKeysOf({ key, lifetime }: Omit<PutEntry, "value">): readonly Uint8Array[] {
+  return lifetime === undefined || (lifetime.kind === "kept" && lifetime.newTtlMs === 0) ? [] : [key];
 }
 
 /** Returns an error if `owner` may not put the key with this lifetime. */

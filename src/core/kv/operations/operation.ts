@@ -63,8 +63,8 @@ interface Traits<Asked> {
   rewrites(operation: Asked): readonly Rewrite[];
   /** The leases that the operation refers to. A principal with limited key access sees only its own leases. */
   leaseIds(operation: Asked): readonly number[];
-  /** Whether the operation can add leases or expiring keys. */
-  addsExpiries(operation: Asked): boolean;
+  /** The keys that the operation can give a TTL or a lease. An empty one stands for a new lease. */
+  expiringKeys(operation: Asked): readonly Uint8Array[];
   /** Whether it can increase storage usage. Such operations are rejected while the disk is nearly full. */
   needsSpace(operation: Asked): boolean;
   /** The minimum cluster version. The leader rejects the operation until then. */
@@ -79,7 +79,7 @@ const DEFAULT_TRAITS: Omit<Traits<unknown>, "isAudited"> = {
   readKeysMax: () => 0,
   rewrites: () => [],
   leaseIds: () => [],
-  addsExpiries: () => false,
+  expiringKeys: () => [],
   needsSpace: () => false,
   versionNeeded: () => CLUSTER_FLOOR,
 };

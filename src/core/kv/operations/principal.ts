@@ -114,8 +114,8 @@ export const principalRevoke = operation({
 
 /** Clears the owner of leases left by a previous principal with this ID. Their keys remain until the leases end. */
 function disownLeases(owner: string, { expiries, timeMs }: Draft): void {
-  const left = [...expiries.leasesFrom(0, timeMs)].filter(({ lease }) => lease.owner === owner);
-  for (const { id, lease } of left) {
+  for (const { id, lease } of expiries.copyLeases().leasesFrom(0, timeMs)) {
+    if (lease.owner !== owner) continue;
     const { owner: _, ...unowned } = lease;
     expiries.setLease(id, unowned);
   }

@@ -11,7 +11,7 @@ import {
 } from "../arguments/invalid-reasons.ts";
 import type { PutEntry } from "../arguments/operation-parts.ts";
 import { keyText } from "../key-text.ts";
-import { expiryOf, leaseIdsIn, lifetimeFailure } from "./lifetime.ts";
+import { expiringKeysOf, expiryOf, leaseIdsIn, lifetimeFailure } from "./lifetime.ts";
 import { operation } from "./operation.ts";
 import { READS_NO_VALUE } from "./value-cost.ts";
 
@@ -27,7 +27,7 @@ export const putAll = operation({
   access: ({ entries }) => entries.map(({ key }) => keyAccess("write", key)),
   leaseIds: ({ entries }) => entries.flatMap(({ lifetime }) => leaseIdsIn(lifetime)),
   changedKeysMax: ({ entries }) => entries.length,
-  addsExpiries: ({ entries }) => entries.some(({ lifetime }) => lifetime !== undefined),
+  expiringKeys: ({ entries }) => entries.flatMap(expiringKeysOf),
   needsSpace: () => true,
   valueCost: READS_NO_VALUE,
   *apply({ entries, owner }, draft) {

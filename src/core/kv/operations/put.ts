@@ -1,7 +1,7 @@
 import { writeAccess } from "../access/key-access.ts";
 import { condition, fence, field, flag, key, lifetime, owner, previous, value } from "../arguments/fields.ts";
 import { conditionalCost, conditionFailure } from "./condition.ts";
-import { expiryOf, leaseIdsIn, lifetimeFailure } from "./lifetime.ts";
+import { expiringKeysOf, expiryOf, leaseIdsIn, lifetimeFailure } from "./lifetime.ts";
 import { operation } from "./operation.ts";
 
 /** Stores a value, if the condition holds. */
@@ -20,7 +20,7 @@ export const put = operation({
   access: (operation) => [writeAccess(operation)],
   leaseIds: ({ lifetime }) => leaseIdsIn(lifetime),
   changedKeysMax: () => 1,
-  addsExpiries: ({ lifetime }) => lifetime !== undefined,
+  expiringKeys: expiringKeysOf,
   needsSpace: () => true,
   valueCost: conditionalCost,
   apply(operation, draft) {

@@ -15,7 +15,7 @@ export const touch = operation({
   // False if the key does not exist or has expired.
   result: { touched: flag(20) },
   access: ({ key }) => [keyAccess("write", key)],
-  addsExpiries: () => true,
+  expiringKeys: ({ key }) => [key],
   valueCost: READS_NO_VALUE,
   apply({ key, ttlMs }, draft) {
     const { expiries, timeMs } = draft;

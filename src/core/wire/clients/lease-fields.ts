@@ -1,9 +1,11 @@
+import protobuf from "protobufjs/minimal.js";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Lifetime } from "../../kv/arguments/operation-parts.ts";
 import { isWideLeaseId } from "../../kv/lease-id.ts";
 import { count, declaredMessage, optional, positive, text } from "../declared-message.ts";
 import { bytesField, countField, malformed, textField } from "../fields.ts";
-import type { LeaseItem } from "../reply-messages.ts";
-import type { kvd } from "../schema.generated.js";
+import type { LeaseItem, ReplyBody } from "../reply-messages.ts";
+import { kvd } from "../schema.generated.js";
 
 // Lease lists and key lifetimes.
 
@@ -28,6 +30,37 @@ export const LEASE = declaredMessage<kvd.LeaseItem.$Properties, LeaseItem>({
   owner: optional(text("owner", OWNER_CHARACTERS_MAX)),
   wideLeaseId: optional((id: string) => wideIdField(id)?.wideLeaseId),
 });
+
+/** Tags in kvd.proto: of `LeasesReply.leases` and `LeaseItem.keys`. */
+const [LEASE_TAG, KEY_TAG] = [0x3a, 0x2a];
+
+export const LEASES_REPLY = {
+  encode: (reply: kvd.LeasesReply.$Properties & { encoded?: Uint8Array }, writer: protobuf.Writer) =>
+    kvd.LeasesReply.encode(reply, writer).raw(reply.encoded ?? EMPTY_BYTES),
+  decode: (reader: protobuf.Reader) => kvd.LeasesReply.decode(reader),
+};
+
+/** Encodes a reply's leases while they are read. Encoding 100,000 at the end would block the node. */
+export class LeasesWriter {
+  readonly #writer = protobuf.Writer.create();
+
+  /** Its keys follow, and then `endLease`. */
+  addLease(item: kvd.LeaseItem.$Properties): void {
+    kvd.LeaseItem.encode(item, this.#writer.uint32(LEASE_TAG).fork());
+  }
+
+  addKey(key: Uint8Array): void {
+    this.#writer.uint32(KEY_TAG).bytes(key);
+  }
+
+  endLease(): void {
+    this.#writer.ldelim();
+  }
+
+  finish(more: boolean): ReplyBody {
+    return { kind: "leases", leases: [], encoded: this.#writer.finish(), more };
+  }
+}
 
 /**
  * Both numbers are 0 for a key that never expires. Both are above 0 to keep the current lifetime: older versions refuse

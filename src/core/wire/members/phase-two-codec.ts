@@ -138,7 +138,7 @@ function decodeHeartbeat(reader: protobuf.Reader): Received {
 function encodeHeartbeatAck(
   group: GroupId,
   message: HeartbeatAckMessage,
-  { state, rests, resultsLevel, space }: Piggyback,
+  { state, rests, resultsLevel, expiriesLevel, space }: Piggyback,
 ): Uint8Array {
   const { ballot, round, digest, granted, progress } = message;
   const { learned, stateDurable, writeAgeMs, epoch, lacksState = null } = progress;
@@ -160,6 +160,7 @@ function encodeHeartbeatAck(
     stateHash,
     rests,
     resultsLevel: resultsLevel || null,
+    expiriesLevel: expiriesLevel || null,
     space: space ?? null,
   };
   return encodePayload(MESSAGE_TYPE["heartbeat-ack"], kvd.HeartbeatAck, body);
@@ -181,6 +182,7 @@ function decodeHeartbeatAck(reader: protobuf.Reader): Received {
   return {
     ...ack,
     ...(body.resultsLevel > 0 && { resultsLevel: body.resultsLevel }),
+    ...(body.expiriesLevel > 0 && { expiriesLevel: body.expiriesLevel }),
     ...(body.space && { space: SPACE.read(body.space) }),
   };
 }

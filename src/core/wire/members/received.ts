@@ -36,8 +36,9 @@ export interface Piggyback {
   readonly rests: boolean;
   /** One past the highest slot on the leader's own disk, in a heartbeat; otherwise 0. */
   readonly durableEnd: number;
-  /** In an acknowledgement, the thousandths of its limit that the sender's stored results take. */
+  /** In an acknowledgement, the thousandths of their limits that the sender's stored results, and its expiries, take. */
   readonly resultsLevel?: number;
+  readonly expiriesLevel?: number;
   /** In an Accept, the writes that their followers may answer themselves. */
   readonly forwarded?: readonly ForwardedWrite[] | undefined;
   /** In a heartbeat's acknowledgement, since 0.13.0. */

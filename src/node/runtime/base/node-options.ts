@@ -16,6 +16,8 @@ export interface NodeOptions {
   readonly snapshotPeriod: SnapshotPeriod;
   /** The memory for the results that are stored for retries; RESULTS_BYTES_MAX by default. */
   readonly resultsBytesMax?: number;
+  /** The same for leases and expiring keys; EXPIRIES_BYTES_MAX by default. */
+  readonly expiriesBytesMax?: number;
   /** WASTE by default. */
   readonly waste?: WasteBounds;
   /** The failure detection timeout for members. Defaults to ELECTION_TIMEOUT_MS. */

@@ -14,8 +14,8 @@ import type { GroupBase, GroupCore, NodeBase } from "../replica/context.ts";
 import { Replies } from "../replies/replies.ts";
 import { MemberSpace } from "../space/member-space.ts";
 import type { Space } from "../space/space.ts";
+import type { MemoryLevels } from "../writes/memory-levels.ts";
 import { Proposals } from "../writes/proposals.ts";
-import type { ResultLevels } from "../writes/result-levels.ts";
 
 /** The components that all groups of a node share. */
 export interface GroupHost
@@ -30,7 +30,8 @@ export interface GroupHost
   readonly sources: LinkSources;
   readonly refusals: Refusals;
   readonly survey: Survey;
-  readonly resultLevels: ResultLevels;
+  readonly resultLevels: MemoryLevels;
+  readonly expiryLevels: MemoryLevels;
 }
 
 export interface GroupContext extends Omit<GroupHost, "alarms">, GroupBase {

@@ -173,7 +173,7 @@ export class Group {
   }
 
   /** Handles a member's message and its piggybacked data: cluster time and the sender's state hash. */
-  receive(from: NodeId, { message, state, timeMs, resultsLevel, space }: Received): void {
+  receive(from: NodeId, { message, state, timeMs, resultsLevel, expiriesLevel = 0, space }: Received): void {
     // An old copy of a disk may have forgotten a promise, so its own vote must not complete a quorum.
     if (message.kind === "accepted" && !this.context.vouching.mayVote) return;
     // A member that cannot store entries requests an empty range. The log is not retained for it.
@@ -196,8 +196,10 @@ export class Group {
       const slots = { learned: message.progress.learned, applied: this.state.applied };
       this.context.memberSpace.onReport(from, slots, space);
       // A member that stores nothing also drops no results, and its level would stay forever.
-      if (resultsLevel && !isWorse(message.progress.fitness ?? "fit", "critical"))
+      const isStoring = !isWorse(message.progress.fitness ?? "fit", "critical");
+      if (resultsLevel && isStoring)
         this.context.resultLevels.hear(from, resultsLevel, this.context.clock.nowMs());
+      this.context.expiryLevels.hear(from, isStoring ? expiriesLevel : 0, this.context.clock.nowMs());
     }
     if ("progress" in message) this.writes.voteSharing.onProgress(from, message.progress);
     // A leader of an earlier ballot may be ahead of its successor's time.

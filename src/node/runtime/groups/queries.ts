@@ -134,7 +134,7 @@ export class Queries {
     this.refuseForbidden();
     const isReading = this.#reads.answerReached();
     const isBehind = this.#watches.run(this.#context.clock.nowMs());
-    const isSearching = this.#pastReads.run();
+    const isSearching = this.#pastReads.run(this.#context.clock);
     const hasMore = isReading || isBehind || isSearching;
     this.#hasWork = hasMore || this.needsIndex || this.#watches.isCatchingUp;
     return hasMore;

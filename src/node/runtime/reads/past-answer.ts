@@ -34,6 +34,8 @@ const OVERTAKEN = failure("behind", "not_applied", "the history was compacted du
 export interface PastAnswer {
   /** The result, or undefined if the budget ran out first. */
   run(budget: WorkBudget): ReplyBody | undefined;
+  /** Set if the result is the state at the first `run`, so that the reply must name that slot and revision. */
+  readonly readsPresent?: true;
 }
 
 /** The rows used to serve historical reads. */

@@ -1,13 +1,12 @@
 import type { Bounds } from "../../../core/base/bounds.ts";
 import { compareBytes, EMPTY_BYTES, keyAfter } from "../../../core/base/bytes.ts";
 import type { Failure } from "../../../core/base/errors.ts";
-import { LEASES_REPLY_MAX, RANGE_PAGE_BYTES_MAX } from "../../../core/base/limits.ts";
 import { encodeShape } from "../../../core/base/shape.ts";
 import { formatOfVerifier } from "../../../core/base/verifier.ts";
 import { keyTagOf, passwordTagOf } from "../../../core/kv/access/certified.ts";
 import { prefixGrant } from "../../../core/kv/access/grants.ts";
 import { isWithin } from "../../../core/kv/access/key-access.ts";
-import { leaseOwner, mayRead, type Rights } from "../../../core/kv/access/rights.ts";
+import type { Rights } from "../../../core/kv/access/rights.ts";
 import {
   badRequest,
   invalidIntervalReason,
@@ -17,7 +16,6 @@ import {
 import { AUDIT_ANSWER, auditPage } from "../../../core/kv/audit/page.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
 import { withoutValues } from "../../../core/kv/keys-only.ts";
-import { wideIdOf } from "../../../core/kv/lease-id.ts";
 import type { Machine } from "../../../core/kv/machine.ts";
 import { readRange } from "../../../core/kv/read-range.ts";
 import type { Move, ShardMap } from "../../../core/kv/shards/map.ts";
@@ -27,11 +25,8 @@ import { hasPrefix } from "../../../core/kv/shards/shard.ts";
 import { SIDE_PAGE } from "../../../core/kv/side-log.ts";
 import type { AppliedState, Expiry, StateReader } from "../../../core/kv/state.ts";
 import { SHARD_VIEW } from "../../../core/wire/clients/shard-codec.ts";
-import type { LeaseItem, PrincipalItem, ReplyBody } from "../../../core/wire/reply-messages.ts";
-import type { LeasesRead, ReadRequest } from "./waiting-reads.ts";
-
-/** The encoded size of a lease and of a key in a reply, without their texts. */
-const [LEASE_BYTES, KEY_BYTES] = [48, 3];
+import type { PrincipalItem, ReplyBody } from "../../../core/wire/reply-messages.ts";
+import type { ReadRequest } from "./waiting-reads.ts";
 
 /** The current state, used to serve reads. */
 export interface ReadSource {
@@ -47,7 +42,7 @@ export interface ReadSource {
   readonly keys?: readonly Uint8Array[] | undefined;
 }
 
-export type PresentRequest = Exclude<ReadRequest, { kind: "history" }>;
+export type PresentRequest = Exclude<ReadRequest, { kind: "history" | "leases" }>;
 
 /** Validates a read independently of the store's contents. */
 export function invalidReadReason(request: ReadRequest): Failure | undefined {
@@ -61,8 +56,9 @@ export function invalidReadReason(request: ReadRequest): Failure | undefined {
       return invalidIntervalReason(request.start, request.end) ?? invalidCountReason(request);
     case "watch":
       return invalidRangeReason(request);
-    case "floor":
     case "leases":
+      return request.keysAfter && invalidKeyReason(request.keysAfter);
+    case "floor":
     case "audit":
     case "side-log":
     case "principals":
@@ -76,7 +72,7 @@ function invalidCountReason({ alsoCounts }: Extract<ReadRequest, { kind: "range"
   return alsoCounts && invalidIntervalReason(alsoCounts.start, alsoCounts.end);
 }
 
-/** Serves a read of the current state. `pastAnswer` serves historical reads. */
+/** Serves a read of the current state. `pastAnswer` and `leasesAnswer` serve those that work in steps. */
 export function readAnswer(request: PresentRequest, source: ReadSource): ReplyBody {
   switch (request.kind) {
     case "get":
@@ -85,8 +81,6 @@ export function readAnswer(request: PresentRequest, source: ReadSource): ReplyBo
       return rangeAnswer(request, source);
     case "floor":
       return { kind: "floor", floor: source.machine.floor, compacted: source.machine.compacted };
-    case "leases":
-      return leasesAnswer(request, source);
     case "principals":
       return principalsAnswer(source);
     case "audit":
@@ -180,39 +174,8 @@ function endOf(expiry: Expiry, { machine }: ExpirySource): number {
   return expiry.kind === "ttl" ? expiry.expiresMs : (machine.expiries.lease(expiry.leaseId)?.expiresMs ?? 0);
 }
 
-function timeLeft(expiresMs: number, { time }: ExpirySource): number {
+export function timeLeft(expiresMs: number, { time }: Pick<ReadSource, "time">): number {
   return Math.max(0, Math.ceil(expiresMs - time.timeMs));
-}
-
-function leasesAnswer(request: LeasesRead, source: ReadSource): ReplyBody {
-  const { rights } = request;
-  const ownerWanted = rights && leaseOwner(rights, request.limit > 1);
-  const { expiries, timeMs } = source.machine;
-  let [keysLeft, bytesLeft] = [Math.min(request.keysMax, LEASES_REPLY_MAX), RANGE_PAGE_BYTES_MAX];
-  const leases: LeaseItem[] = [];
-  for (const { id, lease } of expiries.leasesFrom(request.from, timeMs)) {
-    const { ttlMs, owner } = lease;
-    if (ownerWanted !== undefined && owner !== ownerWanted) continue;
-    if (
-      leases.length === request.limit ||
-      source.bounds.pageLeases.isReachedBy(leases.length) ||
-      bytesLeft < 0
-    )
-      return { kind: "leases", leases, more: true };
-    bytesLeft -= LEASE_BYTES + (owner?.length ?? 0) + (lease.wideLeaseId?.length ?? 0);
-    const keys: Uint8Array[] = [];
-    for (const key of keysLeft === 0 ? [] : expiries.keysOf(id, request.keysAfter)) {
-      // Other principals may have attached keys to the lease that this one may not see.
-      if (rights !== undefined && !mayRead(rights, key)) continue;
-      bytesLeft -= KEY_BYTES + key.length;
-      if (keys.push(key) === keysLeft || bytesLeft < 0) break;
-    }
-    keysLeft -= keys.length;
-    const timeLeftMs = timeLeft(lease.expiresMs, source);
-    const item = { id, ttlMs, timeLeftMs, keyCount: expiries.keysHeld(id), keys, ...wideIdOf(lease) };
-    leases.push(owner === undefined ? item : { ...item, owner });
-  }
-  return { kind: "leases", leases, more: false };
 }
 
 /** Omit the verifiers, which are derived from secrets and never leave a node. */

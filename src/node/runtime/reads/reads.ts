@@ -4,14 +4,16 @@ import { NOBODY, ROOT_GROUP, type Slot } from "../../../core/base/ids.ts";
 import { CANDIDATE_LAG_SLOTS_MAX } from "../../../core/base/limits.ts";
 import { SuspensionClock } from "../../../core/base/suspension-clock.ts";
 import { QueueIndex } from "../../../core/kv/history/queue-index.ts";
+import { WorkBudget } from "../../../core/kv/history/work-budget.ts";
 import { withoutValues } from "../../../core/kv/keys-only.ts";
 import type { Freshness } from "../../../core/wire/reply-messages.ts";
 import type { AuditNotes } from "../replica/audit-notes.ts";
 import type { GroupBase } from "../replica/context.ts";
 import type { Origin, Replies } from "../replies/replies.ts";
 import { awaitsSteps } from "./hidden-steps.ts";
+import { leasesAnswer } from "./leases-answer.ts";
 import { isPast, type PastRequest, pastAnswer } from "./past-answer.ts";
-import type { PastReads } from "./past-reads.ts";
+import { ITERATION_MS, type PastReads } from "./past-reads.ts";
 import { invalidReadReason, readAnswer } from "./read-answer.ts";
 import { changesSinceArrival, readRefusal } from "./shard-reads.ts";
 import { Staleness } from "./staleness.ts";
@@ -29,9 +31,7 @@ const BEHIND = failure(
   "this replica is too far behind to serve the read; try again, or try another node",
 );
 const LINEARIZABLE: Freshness = { level: "linearizable" };
-/** The time budget for key reads per iteration, so that heartbeats and renewals are not delayed. */
-const ITERATION_MS = 10;
-/** These reads then pause for this many iterations, since each iteration receives only a few dozen datagrams. */
+/** After `ITERATION_MS`, key reads pause for this many iterations, since each iteration receives only a few dozen datagrams. */
 const PAUSE_ITERATIONS = 8;
 /**
  * A revision may never come, and its reader may be gone. A read therefore waits for it only for this share of its timeout,
@@ -215,7 +215,7 @@ export class Reads {
     if (awaitsDelete && clock.nowMs() >= read.deadlineMs - timeoutMs / 2)
       return replies.refuse(read.origin, STILL_DELETING);
     read.origin.isAnswerable = !awaitsDelete;
-    if (awaitsDelete || (this.isIterationSpent && (kind === "get" || kind === "range")))
+    if (awaitsDelete || (this.isIterationSpent && (kind === "get" || kind === "range" || kind === "leases")))
       return this.#waiting.waitFor({ applied: state.applied, revision: 0, isConfirmed }, [read]);
     const startMs = clock.nowMs();
     this.#answer(read, isConfirmed);
@@ -265,7 +265,11 @@ export class Reads {
       bounds,
       keys: this.#inQueue(request),
     };
-    replies.answer(origin, readAnswer(request, source), freshness);
+    if (request.kind !== "leases") return replies.answer(origin, readAnswer(request, source), freshness);
+    // A short list does not queue behind long reads. A long one starts again in its turn, so it holds no copy until then.
+    const body = leasesAnswer(request, source).run(new WorkBudget(bounds.workPerRead));
+    if (body !== undefined) return replies.answer(origin, body, freshness);
+    this.#pastReads.add({ ...read, freshness, past: leasesAnswer(request, source) });
   }
 
   /** The keys that matter to a contender for a lock. Undefined for other reads. */

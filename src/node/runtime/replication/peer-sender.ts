@@ -21,8 +21,8 @@ import type { Vouching } from "../members/vouching.ts";
 import type { GroupBase } from "../replica/context.ts";
 import type { Space } from "../space/space.ts";
 import { forwardedAmong } from "../writes/forwarded-writes.ts";
+import type { MemoryLevels } from "../writes/memory-levels.ts";
 import type { Proposals } from "../writes/proposals.ts";
-import type { ResultLevels } from "../writes/result-levels.ts";
 import type { Agreement } from "./agreement.ts";
 import { LateAccepts } from "./late-accepts.ts";
 
@@ -37,7 +37,8 @@ interface Context
   readonly peers: Pick<PeerLinks, "linkTo">;
   readonly proposals: Proposals;
   readonly quiescence: RootQuiescence;
-  readonly resultLevels: ResultLevels;
+  readonly resultLevels: MemoryLevels;
+  readonly expiryLevels: MemoryLevels;
   readonly space: Space;
   readonly trust: Pick<PeerTrust, "newcomers"> | undefined;
   readonly vouching: Pick<Vouching, "mayVote">;
@@ -80,6 +81,7 @@ export class PeerSender {
       rests: group === ROOT_GROUP && quiescence.onSent(message),
       durableEnd: this.durableEnd,
       resultsLevel: this.#context.resultLevels.told,
+      expiriesLevel: this.#context.expiryLevels.told,
       space: message.kind === "heartbeat-ack" ? this.#context.space.reportFor(group) : undefined,
       forwarded: proposed?.sharesVote && forwardedAmong(proposed.origins, this.#context),
     });

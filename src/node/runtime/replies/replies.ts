@@ -58,11 +58,11 @@ export class Replies {
     this.head = head;
   }
 
-  /** `freshness` is attached to read replies. */
-  answer(origin: Origin, body: ReplyBody, freshness?: Freshness): void {
+  /** `freshness` is attached to read replies. `head` names the state that was read, if it is not the current one. */
+  answer(origin: Origin, body: ReplyBody, freshness?: Freshness, head?: ReplyHead): void {
     if (body.kind === "failure") return this.refuse(origin, body.failure);
     this.#measure(origin, body);
-    this.#send(origin, body, freshness);
+    this.#send(origin, body, freshness, head);
   }
 
   refuse(origin: Origin, reason: Failure): void {
@@ -89,8 +89,8 @@ export class Replies {
     this.#deliver(origin, { id: origin.id, body, applied, revision, leader, servedBy, freshness });
   }
 
-  #send(origin: Origin, body: ReplyBody, freshness?: Freshness): boolean {
-    const { applied, revision, leader } = this.head;
+  #send(origin: Origin, body: ReplyBody, freshness?: Freshness, { applied, revision } = this.head): boolean {
+    const { leader } = this.head;
     const { name: servedBy } = this.#context;
     return this.#deliver(origin, { id: origin.id, body, applied, revision, leader, servedBy, freshness });
   }

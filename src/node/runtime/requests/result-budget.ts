@@ -17,7 +17,7 @@ import type { Group } from "../groups/group.ts";
 import type { NodeBase } from "../replica/context.ts";
 import type { Origin } from "../replies/replies.ts";
 import { type EncodedCommand, isExecuted } from "../writes/encoded-command.ts";
-import type { ResultLevels } from "../writes/result-levels.ts";
+import type { MemoryLevels } from "../writes/memory-levels.ts";
 
 /** About two million small results fit in its shared part. */
 export const RESULTS_BYTES_MAX = 2 ** 31;
@@ -41,7 +41,7 @@ const UNCHARGED_PART = 1 / 256;
 const LASTING_MS = 5 * 60_000;
 
 interface Context extends Pick<NodeBase, "alarms" | "clock" | "options" | "roster"> {
-  readonly resultLevels: ResultLevels;
+  readonly resultLevels: MemoryLevels;
 }
 
 /** Decides at a leader whether there is memory for a write's result. */

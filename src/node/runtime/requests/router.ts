@@ -38,9 +38,10 @@ import { CALLER_GONE, GatewayCall, GatewayPort } from "../replies/gateway-port.t
 import type { Origin } from "../replies/replies.ts";
 import { identityOf } from "../writes/awaited-slots.ts";
 import { SHARED_BYTES_MAX } from "../writes/forwarded-writes.ts";
-import type { ResultLevels } from "../writes/result-levels.ts";
+import type { MemoryLevels } from "../writes/memory-levels.ts";
 import { AdmissionControl, type RequestJob } from "./admission-control.ts";
 import { Authorizer, restricted, type Write } from "./authorizer.ts";
+import { ExpiryBudget } from "./expiry-budget.ts";
 import type { Relay } from "./relay.ts";
 import { ResultBudget } from "./result-budget.ts";
 import { WaitNotices } from "./wait-notices.ts";
@@ -87,7 +88,8 @@ interface Context
     | "userSeal"
   > {
   readonly keyring: NodeKeyring | undefined;
-  readonly resultLevels: ResultLevels;
+  readonly resultLevels: MemoryLevels;
+  readonly expiryLevels: MemoryLevels;
   readonly rights: LinkRights;
   readonly sources: LinkSources;
   readonly vouching: Pick<Vouching, "mayVote">;
@@ -109,6 +111,7 @@ export class Router {
   readonly #readVotes: ReadVotes;
   readonly #authorizer: Authorizer;
   readonly #resultBudget: ResultBudget;
+  readonly #expiryBudget: ExpiryBudget;
   /** One entry per group that has received an operator request. */
   readonly #operators = new Map<GroupId, OperatorRequests>();
   /** The root group's leader in the last iteration. */
@@ -134,6 +137,7 @@ export class Router {
     this.#readVotes = new ReadVotes(context.self, groups.home.consensus);
     this.#authorizer = new Authorizer(context, groups.home, this);
     this.#resultBudget = new ResultBudget(context, groups);
+    this.#expiryBudget = new ExpiryBudget(context, groups);
   }
 
   /** Whether `run` has work. */
@@ -250,6 +254,7 @@ export class Router {
     this.relay.tick(nowMs);
     this.admission.tick(nowMs);
     this.#resultBudget.tick();
+    this.#expiryBudget.tick();
     for (const call of this.gateway.takeDue(nowMs, this.#groups.home.consensus.view.leader))
       this.#attempt(this.arrivalAt(call.link), call.repeatAt(nowMs), { bytes: call.bytes, call });
   }
@@ -405,8 +410,11 @@ export class Router {
       if (origin.link !== OWN_LINK) group.requests++;
       const command = this.#authorizer.authorizeProposal(group, write);
       if ("code" in command) return this.relay.refuse(origin, request, command);
+      const expiryBytes = this.#expiryBudget.admit(group, command);
+      if (typeof expiryBytes !== "number") return this.relay.refuse(origin, request, expiryBytes);
       const refusal = this.#resultBudget.admit(group, origin, command, request.clientLink);
-      return refusal ? this.relay.refuse(origin, request, refusal) : group.writes.admit(origin, command);
+      if (refusal !== undefined) return this.relay.refuse(origin, request, refusal);
+      return group.writes.admit(origin, command, expiryBytes);
     }
     if (group !== undefined && request.forwarded) {
       const message = "the request was forwarded to a node that is not the leader";

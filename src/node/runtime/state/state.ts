@@ -325,6 +325,7 @@ export class State {
   /** Call once the new state is installed. The log holds every chosen slot from its watermark to `learned`. */
   endReplacement(learned: Slot): void {
     assert(this.#life === "replacing", "I19: a replacement begins before it ends");
+    this.machine.expiries.release();
     this.#loaded = this.#load(learned);
     this.#durable = this.#loaded.disk.recovered.watermark;
     this.#life = "live";

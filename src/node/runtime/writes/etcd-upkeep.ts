@@ -31,10 +31,11 @@ export class EtcdUpkeep {
   onLeading(): void {
     if (!hasEtcdApi(this.#context)) return;
     const { timeMs } = this.#context.time;
-    this.#endangered = [...this.#context.state.machine.expiries.leasesFrom(0, timeMs)]
-      .filter(({ lease }) => lease.expiresMs < timeMs + ENDANGERED_MS)
-      .sort((left, right) => right.lease.expiresMs - left.lease.expiresMs)
-      .map(({ id }) => id);
+    this.#endangered = this.#context.state.machine.expiries
+      .dueBy(timeMs + ENDANGERED_MS)
+      .flatMap((due) => (due.kind === "lease" && due.atMs > timeMs ? [due.id] : []))
+      .toArray()
+      .reverse();
   }
 
   /** The next operation that the leader should queue now, if any. */

@@ -23,6 +23,8 @@ export interface Admitted extends EncodedCommand {
   readonly sentPayload?: Uint8Array;
   /** See `RewrittenValues.extraBytesOf`. */
   readonly extraBytes?: number;
+  /** What it may add to the table of leases and expiring keys. */
+  readonly expiryBytes?: number;
 }
 
 export interface ProposedBatch {
@@ -33,8 +35,9 @@ export interface ProposedBatch {
   readonly bytes: Uint8Array;
   /** Whether followers may answer the writes that they have forwarded. */
   readonly sharesVote?: true;
-  /** The total of its commands. */
+  /** The totals of its commands. */
   readonly extraBytes?: number;
+  readonly expiryBytes?: number;
 }
 
 /**
@@ -51,6 +54,7 @@ export class Proposals {
   #queue: Admitted[] = [];
   #head = 0;
   #queuedBytes = 0;
+  #queuedExpiryBytes = 0;
   #bySlot = new SerialMap<ProposedBatch>();
   readonly #bounds: Bounds;
 
@@ -67,6 +71,13 @@ export class Proposals {
     let bytes = this.#queuedBytes + totalExtraBytes(this.#queue.slice(this.#head));
     for (const batch of this.#bySlot.values()) bytes += batch.bytes.length + (batch.extraBytes ?? 0);
     return bytes;
+  }
+
+  /** What these commands may add to the table of leases and expiring keys. */
+  get expiryBytes(): number {
+    return this.#bySlot
+      .values()
+      .reduce((sum, batch) => sum + (batch.expiryBytes ?? 0), this.#queuedExpiryBytes);
   }
 
   get queued(): number {
@@ -89,13 +100,12 @@ export class Proposals {
   enqueue(admitted: Admitted): void {
     this.#queue.push(admitted);
     this.#queuedBytes += admitted.bytes.length;
+    this.#queuedExpiryBytes += admitted.expiryBytes ?? 0;
   }
 
   /** Rejects the queued commands that fail their `recheck`. */
   dropUnauthorized(refuse: (origin: Origin, refusal: Failure) => void): void {
-    const queued = this.#queue.splice(this.#head);
-    this.#queuedBytes = 0;
-    for (const admitted of queued) {
+    for (const admitted of this.#take(this.#queue.length)) {
       const refusal = admitted.recheck?.();
       if (refusal === undefined) this.enqueue(admitted);
       else if (admitted.origin !== undefined) refuse(admitted.origin, refusal);
@@ -147,7 +157,10 @@ export class Proposals {
   #take(end: number): readonly Admitted[] {
     const taken = this.#queue.slice(this.#head, end);
     this.#head = end;
-    for (const { bytes } of taken) this.#queuedBytes -= bytes.length;
+    for (const { bytes, expiryBytes = 0 } of taken) {
+      this.#queuedBytes -= bytes.length;
+      this.#queuedExpiryBytes -= expiryBytes;
+    }
     if (this.#head === this.#queue.length) {
       assert(this.#queuedBytes === 0, "an empty queue of commands holds no bytes");
       this.#queue = [];
@@ -178,13 +191,10 @@ export class Proposals {
 
   /** Discards everything. Queued commands were never proposed; the others may still be chosen. */
   abandon(): { readonly queued: readonly Origin[]; readonly proposed: readonly Origin[] } {
-    const queued = this.#queue.slice(this.#head).flatMap(({ origin }) => origin ?? []);
+    const queued = this.#take(this.#queue.length).flatMap(({ origin }) => origin ?? []);
     const proposed: Origin[] = [];
     for (const { origins } of this.#bySlot.values())
       proposed.push(...origins.flatMap((origin) => origin ?? []));
-    this.#queue = [];
-    this.#head = 0;
-    this.#queuedBytes = 0;
     this.#bySlot = new SerialMap();
     return { queued, proposed };
   }

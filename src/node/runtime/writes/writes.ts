@@ -1,17 +1,12 @@
 import { CLUSTER_LATEST, type ClusterVersion } from "../../../core/base/cluster-version.ts";
 import { type Failure, failure } from "../../../core/base/errors.ts";
 import { ROOT_GROUP, type Slot } from "../../../core/base/ids.ts";
-import {
-  COMMAND_BYTES_MAX,
-  DEADLINE_AHEAD_MS_MAX,
-  EXPIRIES_MAX,
-  PRINCIPALS_MAX,
-} from "../../../core/base/limits.ts";
+import { COMMAND_BYTES_MAX, DEADLINE_AHEAD_MS_MAX, PRINCIPALS_MAX } from "../../../core/base/limits.ts";
 import { idOfSender } from "../../../core/kv/access/rights.ts";
 import { badRequest, tooLarge } from "../../../core/kv/arguments/invalid-reasons.ts";
 import type { Batch, Command, Operation } from "../../../core/kv/command.ts";
 import {
-  addsExpiries,
+  expiringKeys,
   invalidReason,
   isAudited,
   needsSpace,
@@ -129,9 +124,12 @@ export class Writes {
   }
 
   /** Admits a command, or replies with the reason for rejecting it. */
-  admit(origin: Origin, { bytes, command, principal, source, recheck }: EncodedCommand): void {
+  admit(
+    origin: Origin,
+    { bytes, command, principal, source, recheck }: EncodedCommand,
+    expiryBytes = 0,
+  ): void {
     const { state, time, space, replies } = this.#context;
-    const { machine } = state;
     this.#hasWork = true;
     this.#iterationTimeMs ??= time.timeMs;
     const isFinish = command.operation.kind === "finish-upgrade";
@@ -145,7 +143,6 @@ export class Writes {
         // A renewal counts from the time of its slot, however late that is applied.
         isFull:
           this.#proposals.isFull || (!state.hasCapacity && command.operation.kind !== "lease-keep-alive"),
-        expiries: machine.expiries.size,
         principals: this.#principalsBefore(command.operation),
         clusterVersion: isFinish ? this.#context.disks.commonVersion : usableVersion(this.#context),
         noSpace: noSpace && this.#mayExceedSpace(command.operation, principal) ? undefined : noSpace,
@@ -154,7 +151,7 @@ export class Writes {
     if (refusal?.code === "deadline_too_far" && !time.isLeading) return replies.refuse(origin, NOT_READY);
     if (refusal !== undefined) return replies.refuse(origin, refusal);
     space.onAdmitted(bytes.length + extraBytes);
-    this.#proposals.enqueue({ origin, bytes, principal, source, command, recheck, extraBytes });
+    this.#proposals.enqueue({ origin, bytes, principal, source, command, recheck, extraBytes, expiryBytes });
   }
 
   /** Call on the leader once its first entry, the last one below `chosen`, has been chosen. */
@@ -291,7 +288,8 @@ export class Writes {
       encoded.push(bytes);
     }
     const { stampMs, wallMs, stampBallot, lagMs } = stamp;
-    const startsTtl = lagMs !== undefined && commands.some(({ operation }) => addsExpiries(operation));
+    const startsTtl =
+      lagMs !== undefined && commands.some(({ operation }) => expiringKeys(operation).length > 0);
     const batch = {
       stampMs,
       wallMs,
@@ -303,7 +301,8 @@ export class Writes {
       ...sourcesOf(admitted),
     };
     const extraBytes = totalExtraBytes(admitted);
-    const proposed = { batch, origins, bytes: encodeBatch(batch, encoded), extraBytes };
+    const expiryBytes = admitted.reduce((sum, one) => sum + (one.expiryBytes ?? 0), 0);
+    const proposed = { batch, origins, bytes: encodeBatch(batch, encoded), extraBytes, expiryBytes };
     return this.voteSharing.allows(proposed) ? { ...proposed, sharesVote: true } : proposed;
   }
 
@@ -334,7 +333,6 @@ export interface Load {
   readonly timeMs: number;
   /** Whether the queue or the apply buffer is full. */
   readonly isFull: boolean;
-  readonly expiries: number;
   readonly principals: number;
   /** The version under which the command would be executed. */
   readonly clusterVersion: ClusterVersion;
@@ -355,10 +353,8 @@ export function admissionRefusal({ identity, operation }: Command, load: Load): 
     const message = "the request's deadline is more than 15 minutes of cluster time ahead";
     return failure("deadline_too_far", "not_applied", message);
   }
-  if (load.isFull) return overloaded("the leader has too many pending writes; try again later");
-  if (load.expiries >= EXPIRIES_MAX && addsExpiries(operation)) {
-    return overloaded(`the cluster has reached its limit of ${EXPIRIES_MAX} leases and expiring keys`);
-  }
+  if (load.isFull)
+    return failure("overloaded", "not_applied", "the leader has too many pending writes; try again later");
   if (load.noSpace !== undefined) return load.noSpace;
   if (load.principals >= PRINCIPALS_MAX && operation.kind === "principal-create") {
     return badRequest(
@@ -366,8 +362,4 @@ export function admissionRefusal({ identity, operation }: Command, load: Load): 
     );
   }
   return undefined;
-}
-
-function overloaded(message: string): Failure {
-  return failure("overloaded", "not_applied", message);
 }

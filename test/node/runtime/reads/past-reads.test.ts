@@ -1,18 +1,21 @@
 import t from "tap";
 import { BOUNDS } from "../../../../src/core/base/bounds.ts";
+import { slot } from "../../../../src/core/base/ids.ts";
 import type { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
 import type { LinkId } from "../../../../src/core/transport/service.ts";
-import { PAST_READS_MAX, PastReads } from "../../../../src/node/runtime/reads/past-reads.ts";
+import { ITERATION_MS, PAST_READS_MAX, PastReads } from "../../../../src/node/runtime/reads/past-reads.ts";
 import { text } from "../../../framework/fixtures/test-state.ts";
 
 /** Runs reads of known cost, and records the outcome and iteration of each. */
 class Bench {
   readonly told = new Map<number, string>();
   readonly reads = new PastReads({
+    head: { applied: slot(1), revision: 1, leader: undefined },
     answer: ({ id }, _body, freshness) => this.#tell(id, freshness?.level ?? ""),
     refuse: ({ id }, { code }) => this.#tell(id, code),
   });
   iteration = 0;
+  nowMs = 0;
   #id = 0;
 
   #tell(id: number, what: string): void {
@@ -20,10 +23,11 @@ class Bench {
   }
 
   /** Adds a read that needs `cost` budget. */
-  add(cost: number, { deadlineMs = 1000, link = 1 } = {}): number {
+  add(cost: number, { deadlineMs = 1000, link = 1, stepMs = 0 } = {}): number {
     const id = ++this.#id;
     let left = cost;
     const run = (budget: WorkBudget) => {
+      this.nowMs += stepMs;
       for (; left > 0 && !budget.isSpent; left--) budget.spend(1);
       return left > 0 ? undefined : ({ kind: "record", record: undefined } as const);
     };
@@ -42,7 +46,7 @@ class Bench {
 
   run(): boolean {
     this.iteration++;
-    return this.reads.run();
+    return this.reads.run({ nowMs: () => this.nowMs });
   }
 }
 
@@ -99,4 +103,14 @@ t.test("searches beyond the capacity are refused", async (t) => {
   t.equal(bench.told.size, 0);
   const refused = bench.add(1);
   t.equal(bench.told.get(refused), "overloaded in iteration 0");
+});
+
+t.test("a slow step ends the iteration, however little work it counts", async (t) => {
+  const bench = new Bench();
+  const ids = [bench.add(1, { stepMs: ITERATION_MS }), bench.add(1)];
+  while (bench.run());
+  t.same(
+    ids.map((id) => bench.told.get(id)),
+    ["linearizable in iteration 1", "linearizable in iteration 2"],
+  );
 });

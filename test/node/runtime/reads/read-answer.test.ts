@@ -1,14 +1,35 @@
 import t from "tap";
-import { BOUNDS } from "../../../../src/core/base/bounds.ts";
+import { present } from "../../../../src/core/base/assert.ts";
+import { BOUNDS, Bound } from "../../../../src/core/base/bounds.ts";
+import { slot } from "../../../../src/core/base/ids.ts";
 import { LEASES_PAGE_MAX } from "../../../../src/core/base/limits.ts";
 import { keyTagOf } from "../../../../src/core/kv/access/certified.ts";
 import { prefixGrant } from "../../../../src/core/kv/access/grants.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
+import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
+import { decodeReply, encodeReply } from "../../../../src/core/wire/client-codec.ts";
+import { leasesAnswer } from "../../../../src/node/runtime/reads/leases-answer.ts";
 import { readAnswer } from "../../../../src/node/runtime/reads/read-answer.ts";
 import { Bench } from "../../../framework/fixtures/test-bench.ts";
 import { command, put, text } from "../../../framework/fixtures/test-state.ts";
 
 const READ = { id: 1, timeoutMs: 1, consistency: { level: "linearizable" } } as const;
+
+/** The reply as its client decodes it. */
+function leasePage(...read: Parameters<typeof leasesAnswer>) {
+  const body = present(leasesAnswer(...read).run(new WorkBudget(new Bound(1e9))), "it is found");
+  const head = {
+    id: 1,
+    applied: slot(1),
+    revision: 1,
+    leader: undefined,
+    servedBy: "n1",
+    freshness: undefined,
+  };
+  const reply = decodeReply(encodeReply({ ...head, body }));
+  if (typeof reply === "string") throw new Error(reply);
+  return reply.body;
+}
 
 t.test("reads return the remaining time of keys and leases", async (t) => {
   const bench = new Bench();
@@ -39,7 +60,7 @@ t.test("reads return the remaining time of keys and leases", async (t) => {
   const left = range.kind === "range" ? range.items.map(({ timeLeftMs }) => timeLeftMs) : [];
   t.strictSame(left, [400, 700, undefined], "of a range, too");
   const page = (from: number, limit: number, keysMax: number) =>
-    readAnswer({ kind: "leases", from, limit, keysMax, ...READ }, source);
+    leasePage({ kind: "leases", from, limit, keysMax, ...READ }, source);
   t.match(page(0, 1, 10), {
     leases: [{ id: 7, ttlMs: 800, timeLeftMs: 700, keyCount: 1, keys: [text("b")] }],
     more: true,
@@ -69,7 +90,7 @@ t.test("one reply has all keys of a lease that the reader may see", async (t) =>
       prefix: text(""),
       grants: [prefixGrant("read", text(prefix))],
     } as const;
-    const answer = readAnswer(
+    const answer = leasePage(
       { kind: "leases", from: 7, limit: 1, keysMax: 2 * LEASES_PAGE_MAX, rights, ...READ },
       source,
     );

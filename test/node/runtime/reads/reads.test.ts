@@ -1,6 +1,8 @@
 import t from "tap";
+import { BOUNDS } from "../../../../src/core/base/bounds.ts";
 import { type Failure, failure } from "../../../../src/core/base/errors.ts";
 import { ROOT_GROUP, type Slot, slot } from "../../../../src/core/base/ids.ts";
+import { Expiries } from "../../../../src/core/kv/expiries.ts";
 import { OwnedShards } from "../../../../src/core/kv/shards/owned-shards.ts";
 import type { LinkId } from "../../../../src/core/transport/service.ts";
 import type { Freshness } from "../../../../src/core/wire/reply-messages.ts";
@@ -8,6 +10,7 @@ import type { Consistency } from "../../../../src/core/wire/request-messages.ts"
 import { Reads } from "../../../../src/node/runtime/reads/reads.ts";
 import { WAITING_READS_MAX } from "../../../../src/node/runtime/reads/waiting-reads.ts";
 import type { Consensus } from "../../../../src/node/runtime/replica/consensus.ts";
+import type { GroupBase } from "../../../../src/node/runtime/replica/context.ts";
 import type { State } from "../../../../src/node/runtime/state/state.ts";
 import { fakeContext } from "../../../framework/fixtures/fake-context.ts";
 
@@ -28,6 +31,8 @@ class Bench {
   readonly reads = new Reads(
     fakeContext({
       clock: { nowMs: () => this.nowMs, wallMs: () => this.nowMs },
+      bounds: BOUNDS,
+      time: { timeMs: 0 } as GroupBase["time"],
       state: this.#state(),
       consensus: { view: this.view } as Consensus,
       replies: {
@@ -53,7 +58,7 @@ class Bench {
         get revision() {
           return bench.revision;
         },
-        expiries: { size: 0, leasesFrom: () => [] },
+        expiries: new Expiries(),
         get clearings() {
           return bench.clearings;
         },

@@ -5,7 +5,6 @@ import { failure } from "../../../../src/core/base/errors.ts";
 import { slot } from "../../../../src/core/base/ids.ts";
 import {
   DEADLINE_AHEAD_MS_MAX,
-  EXPIRIES_MAX,
   ITEM_BYTES,
   MESSAGE_BYTES_MAX,
   PRINCIPALS_MAX,
@@ -36,7 +35,6 @@ const IDLE: Load = {
   commandBytes: 50,
   timeMs: 1000,
   isFull: false,
-  expiries: 0,
   principals: 0,
   clusterVersion: CLUSTER_LATEST,
   noSpace: undefined,
@@ -48,7 +46,6 @@ const PUT = {
   previous: false,
 } as const;
 const DELETE = { kind: "delete", key: Uint8Array.of(1), previous: false } as const;
-const GRANT: Operation = { kind: "lease-grant", leaseId: 7, ttlMs: 1000 };
 
 function command(operation: Operation, deadlineMs = 2000): Command {
   const client = new Uint8Array(16);
@@ -63,8 +60,6 @@ t.test("a valid command is admitted, and a refused one is not applied", async (t
   t.equal(refused(command(PUT, far), {}), undefined);
   t.match(refused(command(PUT, far + 1), {}), { code: "deadline_too_far", outcome: "not_applied" });
   t.match(refused(command(DELETE), { isFull: true }), { code: "overloaded", outcome: "not_applied" });
-  t.match(refused(command(GRANT), { expiries: EXPIRIES_MAX }), { code: "overloaded" });
-  t.equal(refused(command(DELETE), { expiries: EXPIRIES_MAX }), undefined, "it adds none");
   t.equal(refused(command(PUT), { principals: PRINCIPALS_MAX }), undefined);
   const create = command({
     kind: "principal-create",

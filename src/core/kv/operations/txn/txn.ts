@@ -4,7 +4,7 @@ import { fence, field, flag, owner } from "../../arguments/fields.ts";
 import type { Choice, Lifetime, StepAnswer, TxnStep } from "../../arguments/operation-parts.ts";
 import { type Act, deletionActs } from "../../audit/entry.ts";
 import type { Draft } from "../../draft.ts";
-import { leaseIdsIn, usableLease } from "../lifetime.ts";
+import { expiringKeysOf, leaseIdsIn, usableLease } from "../lifetime.ts";
 import { rewritesOfChange } from "../modify.ts";
 import { operation, type Rewrite } from "../operation.ts";
 import { invalidTxnReason } from "./invalid-txn-reason.ts";
@@ -37,10 +37,11 @@ export const txn = operation({
   changedKeysMax: changedByChoice,
   readKeysMax: readByChoice,
   rewrites: rewritesOfChoice,
-  addsExpiries: (operation) =>
-    stepsOf(operation).some(
-      (step) => lifetimeOf(step) !== undefined || (step.kind === "modify" && step.newTtlMs > 0),
-    ),
+  expiringKeys: (operation) =>
+    stepsOf(operation).flatMap((step) => {
+      if (step.kind === "modify") return step.newTtlMs > 0 ? [step.key] : [];
+      return step.kind === "put" || step.kind === "update" ? expiringKeysOf(step) : [];
+    }),
   needsSpace: (operation) =>
     stepsOf(operation).some(({ kind }) => kind === "put" || kind === "update" || kind === "modify"),
   versionNeeded: (operation) =>

@@ -4,8 +4,8 @@ const STEPS = 1_000;
 /** A member that has stopped must not block writes. An active one reports with each heartbeat, at least once a second. */
 const REPORT_AGE_MS_MAX = 3_000;
 
-/** The fraction of its limit that each node's stored results take, as far as this node has heard. */
-export class ResultLevels {
+/** The fraction of its limit that a table in each node's memory takes, as far as this node has heard. */
+export class MemoryLevels {
   own = 0;
   readonly #heard = new Map<NodeId, { readonly level: number; readonly atMs: number }>();
 
@@ -18,8 +18,8 @@ export class ResultLevels {
     this.#heard.set(member, { level: told / STEPS, atMs: nowMs });
   }
 
-  /** The highest level among this node and these members. */
-  fullest(members: Iterable<{ readonly id: NodeId }>, nowMs: number): number {
+  /** The highest level among this node and these members. Without `nowMs`, old reports count too. */
+  fullest(members: Iterable<{ readonly id: NodeId }>, nowMs = Number.NEGATIVE_INFINITY): number {
     let fullest = this.own;
     for (const { id } of members) {
       const heard = this.#heard.get(id);
