@@ -93,6 +93,7 @@ export class Reservation implements Disposable {
   }
 }
 
+/** All memory of one request: its state, its body and its response. */
 export class Account {
   /** For the answers that are kept until the response is sent. */
   readonly answers = new Reservation(this, "all");
@@ -205,7 +206,7 @@ export class Account {
     if (pool === undefined || next <= this.heldBytes || this.#state === "closed") return true;
     if (this.#state === "behind" && next > SMALL_BYTES_MAX) return false;
     if (pool !== memory.overflow && pool.hasRoom(this.#currentSender())) return true;
-    if (this.#isLarge && memory.overflow.hasRoom("")) memory.growing ??= this;
+    if (this.#isLarge() && memory.overflow.hasRoom("")) memory.growing ??= this;
     return memory.growing === this && memory.overflow.hasRoom("");
   }
 
@@ -229,7 +230,7 @@ export class Account {
     this.#waiters ??= new Map();
     this.#waiters.set(waiter, bytes);
     const pool = this.#poolFor(this.#with(bytes));
-    const line = pool === small ? 0 : pool === medium ? 1 : this.#isLarge ? 2 : 3;
+    const line = pool === small ? 0 : pool === medium ? 1 : this.#isLarge() ? 2 : 3;
     if (this.#state === "open") this.#memory.enqueue(waiter, sender, line);
   }
 
@@ -237,7 +238,7 @@ export class Account {
     if (this.#waiters?.delete(waiter)) this.#memory.dequeue(waiter, this.#sender);
   }
 
-  get #isLarge(): boolean {
+  #isLarge(): boolean {
     return this.#pool === this.#memory.large || this.#pool === this.#memory.overflow;
   }
 
@@ -250,7 +251,7 @@ export class Account {
     const { small, medium, large, overflow, growing } = this.#memory;
     if (bytes <= FREE_BYTES) return undefined;
     if (growing === this) return overflow;
-    if (this.#isLarge) return this.#pool;
+    if (this.#isLarge()) return this.#pool;
     if (bytes > MEDIUM_BYTES_MAX) return large;
     return bytes > SMALL_BYTES_MAX || this.#pool === medium ? medium : small;
   }

@@ -35,6 +35,7 @@ export const CLIENT_BYTES = {
 const HEADROOM_BYTES = { stream: 0, connection: 32 * MIB, request: 48 * MIB };
 export type ClientKind = keyof typeof HEADROOM_BYTES;
 
+/** Memory that senders share. Its limit can depend on the other pools. */
 export class Pool {
   usedBytes = 0;
   readonly #bytesMax: () => number;

@@ -272,6 +272,7 @@ async function check(settings: Settings): Promise<Faults> {
     const interfaces: Interface[] = count.name.endsWith(":http")
       ? ["library", "http"]
       : ["library", "http", "etcd"];
+    process.env["NODE_OPTIONS"] = count.heapMb ? `--max-old-space-size=${count.heapMb}` : "";
     faults.push(...(await onTrial(count.name, settings, interfaces, (trial) => trial.hold(count))));
   }
   return faults;

@@ -35,6 +35,8 @@ export interface Count {
   readonly step: number;
   /** How many share a connection to the gateway, which has to keep them all open. */
   readonly perConnection?: number;
+  /** The heap limit of its nodes, if the count depends on it. */
+  readonly heapMb?: number;
   /** Adds the items from number `first` on, and resolves to the outcome of each. */
   readonly add: (site: Site, first: number, step: number) => Promise<readonly string[]>;
 }
@@ -164,6 +166,8 @@ export const COUNTS: readonly Count[] = [
     rows: ["results stored for retries"],
     // Each has nearly the largest size, so that they fill 2 GiB before the first expires.
     maximum: 2 ** 31 / RESULT_BYTES_MAX,
+    // What Node chooses in a container with the documented memory of a node and its gateway.
+    heapMb: 550,
     step: 1_000,
     add: each(({ admin }, at) =>
       admin.put("result", Buffer.alloc(RESULT_BYTES_MAX - 200), {
