@@ -57,8 +57,13 @@ export function holdYoungGeneration(): void {
  * Call after all code is loaded, because cached bytecode is valid only under the flags it was compiled with.
  */
 export function paceCollections(): void {
-  followCollections("--heap-growing-percent", heapGrowthPercent);
-  followCollections("--semi-space-growth-factor", youngGrowthFactor);
+  followCollections(() => `--heap-growing-percent=${heapGrowthPercent()}`);
+  followCollections(() => `--semi-space-growth-factor=${youngGrowthFactor()}`);
+  // Garbage leaves holes between a growing table's entries. Only this mode compacts them, or they would outgrow the table.
+  setFlagsFromString("--compaction-max-evacuated-bytes-mb-for-optimize-memory=24");
+  followCollections(() =>
+    getHeapStatistics().used_heap_size > SMALL_HEAP_BYTES ? "--memory-saver-mode" : "--no-memory-saver-mode",
+  );
   /** The lowest memory usage since the timer last started a collection. Undefined until the next check. */
   let leastBytes: number | undefined = usedBytes();
   setInterval(() => {
@@ -76,11 +81,11 @@ export function paceCollections(): void {
 }
 
 /** Sets a flag that V8 reads at each collection, now and after each one. */
-function followCollections(flag: string, wanted: () => number): void {
-  let current: number | undefined;
+function followCollections(wanted: () => string): void {
+  let current: string | undefined;
   const adjust = (): void => {
     const next = wanted();
-    if (next !== current) setFlagsFromString(`${flag}=${next}`);
+    if (next !== current) setFlagsFromString(next);
     current = next;
   };
   adjust();
