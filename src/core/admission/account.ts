@@ -55,16 +55,17 @@ export class Reservation implements Disposable {
   /** Counts an answer if there is room. It replaces the memory that was `reserved` for it. */
   take(bytes: number, reserved?: Reservation): boolean {
     if (!this.account.makeRoom(bytes - (reserved?.bytes ?? 0))) return false;
-    this.charge(bytes);
-    reserved?.[Symbol.dispose]();
+    this.charge(bytes, reserved);
     return true;
   }
 
-  /** Counts an answer even if there is no room. */
-  charge(bytes: number): void {
+  /** Like `take`, even if there is no room. It is one step, because twice the size would count in a larger pool. */
+  charge(bytes: number, reserved?: Reservation): void {
     if (this.#isDisposed) return;
+    const change = bytes - (reserved?.bytes ?? 0);
+    if (reserved !== undefined) reserved.bytes = 0;
     this.bytes += bytes;
-    this.account.add(bytes);
+    this.account.add(change);
   }
 
   /** Takes the bytes once they fit or the account closes, unless it is disposed first. */

@@ -32,7 +32,9 @@ export const CLIENT_BYTES = {
 };
 
 /** How far each kind of client state may exceed the shared limit. So streams cannot lock out connections, nor those requests. */
-const HEADROOM_BYTES = { stream: 0, connection: 32 * MIB, request: 48 * MIB };
+const HEADROOM_BYTES = { stream: 0, connection: 24 * MIB, request: 40 * MIB };
+/** Clients have this much more where bodies and responses fill the limit, so that slow readers lock out no watcher. */
+const ASSURED_BYTES = 32 * MIB;
 export type ClientKind = keyof typeof HEADROOM_BYTES;
 
 /** Memory that senders share. Its limit can depend on the other pools. */
@@ -97,9 +99,11 @@ export class GatewayMemory {
     return this.#waiting.size > 0;
   }
 
-  /** Responses can overdraw their pools, so the headroom alone would not guarantee clients any room. */
   admits(kind: ClientKind): boolean {
-    return this.#hasRoom(HEADROOM_BYTES[kind]) || this.clientBytes < HEADROOM_BYTES[kind];
+    const extraBytes = HEADROOM_BYTES[kind] + ASSURED_BYTES;
+    // Responses can overdraw their pools by more than that.
+    if (this.clientBytes < extraBytes) return true;
+    return this.clientBytes < SHARED_BYTES_MAX + HEADROOM_BYTES[kind] && this.#hasRoom(extraBytes);
   }
 
   /** Counts the state of a client until the result is disposed. */

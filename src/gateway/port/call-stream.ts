@@ -312,7 +312,7 @@ export class CallStream {
     if (options.changes || (options.pages ?? NO_PAGES) !== NO_PAGES) {
       if (options.changes && excessBytes > UNRESERVED_BYTES_MAX && memory.account.isExhausted)
         this.#fail(call, { ...NO_MEMORY, outcome: "unknown" });
-      else memory.charge(bytes);
+      else memory.charge(bytes, reserved);
     } else if (memory.account.wouldExceed(excessBytes)) this.#fail(call, TOO_LONG);
     else if (!memory.take(bytes, reserved)) {
       this.#repeatWith(call, memory, bytes + SLACK_BYTES);

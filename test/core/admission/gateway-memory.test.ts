@@ -114,10 +114,33 @@ t.test("streams, connections and requests are refused in that order", async (t) 
   t.same([memory.clientBytes, admitted().length], [0, 3]);
 });
 
-t.test("responses that overdraw the limit lock out no connection or request", async (t) => {
+t.test("responses that overdraw the limit lock out no client", async (t) => {
   const { memory, open } = setUp();
   open().answers.charge(2 * SHARED_BYTES_MAX);
-  t.same([memory.admits("connection"), memory.admits("request")], [true, true]);
+  t.ok(memory.admits("stream"));
+});
+
+t.test("lists that take all their room leave some for new streams", async (t) => {
+  const { memory, list } = setUp();
+  memory.count(100 * MIB);
+  list(1_000);
+  t.ok(memory.heldBytes >= SHARED_BYTES_MAX - 100 * MIB);
+  t.ok(memory.admits("stream"));
+});
+
+t.test("answers that have waited stay within the limit of their pool", async (t) => {
+  const { memory, open, fill } = setUp();
+  const holders = fill("a", 800_000);
+  const fullBytes = memory.heldBytes;
+  const repeats: (() => void)[] = [];
+  for (let count = 0; count < 1_000; count++) {
+    const account = open();
+    const reserved = account.reserve();
+    reserved.wait(800_000, () => repeats.push(() => account.answers.take(800_000, reserved)));
+  }
+  holders[0]?.close();
+  for (const repeat of repeats) repeat();
+  t.same([repeats.length, memory.heldBytes], [1, fullBytes]);
 });
 
 t.test("memory is wanted only from the accounts that keep a request waiting", async (t) => {
