@@ -36,6 +36,7 @@ class Leader {
       groupRoster: new Roster({}, membershipOf(3)),
       quiescence: { onSent: () => false },
       resultLevels: { told: 0 },
+      expiryLevels: { told: 0 },
     });
     this.#sender = new PeerSender(context, { toTell: () => undefined, isSetAside: false });
   }

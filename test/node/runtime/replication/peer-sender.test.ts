@@ -26,6 +26,7 @@ t.test(
         groupRoster: new Roster({}, membershipOf(3)),
         quiescence: { onSent: () => false },
         resultLevels: { told: 0 },
+        expiryLevels: { told: 0 },
       }),
       { toTell: () => undefined, isSetAside: false },
     );
