@@ -48,6 +48,11 @@ export function storedCostOf(command: Command, sizeOf: SizeOf): number {
   return Math.min(TXN_BYTES_MAX, Math.floor(bytes / (COPIES.read + COPIES.written)));
 }
 
+/** What its value adds to the cost of a get: enough that only gets of small values bypass the queue. */
+export function valueCostOf(bytes: number): number {
+  return Math.min(WALK_COST, bytes);
+}
+
 function pageCost(limit: number, counts: boolean): number {
   return counts ? WALK_COST : Math.min(WALK_COST, (1 + limit) * REQUEST_COST);
 }

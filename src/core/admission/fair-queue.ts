@@ -100,6 +100,11 @@ export class FairQueue<Work extends Job> {
     return this.#waitingBytes;
   }
 
+  /** Whether any new job would start at once. */
+  get isFree(): boolean {
+    return this.#root.waitingCost === 0 && this.#window.hasCapacity;
+  }
+
   /** Whether `run` would start a job. */
   get isReady(): boolean {
     return this.#root.waitingCost > 0 && this.#window.hasCapacity;
@@ -120,7 +125,7 @@ export class FairQueue<Work extends Job> {
       return { job, cost, share, state: "started", sinceMs: nowMs, cohort: undefined };
     }
     const ticket: Ticket<Work> = { job, cost, share, state: "waiting", sinceMs: nowMs, cohort: undefined };
-    const isFree = this.#root.waitingCost === 0 && this.#window.hasCapacity;
+    const { isFree } = this;
     const isLight = connection.open < LIGHT.openMax && connection.waitingCost === 0 && cost <= LIGHT.costMax;
     if (isFree || (isLight && sender.light < LIGHT.openMax)) {
       if (!isFree) {

@@ -4,6 +4,8 @@ import { Fifo } from "../transport/fifo.ts";
 
 /** The key of the highest-priority child. */
 export const FIRST = Symbol("first");
+/** After that child has received this much, a sibling gets one turn. Otherwise long lists would starve small requests. */
+export const PRIORITY_COST_MAX = 16 * 2 ** 20;
 
 /**
  * The scheduler for all of kvd's queues: round-robin, weighted by cost. Shares form a tree, such as the whole queue, its
@@ -23,11 +25,13 @@ export class Share<Item extends { readonly cost: number }> {
   skipping = 0;
   /** The number of a sender's open items that bypassed the queue as light jobs. */
   light = 0;
-  /** Whether this share has strict priority over its siblings. */
+  /** Whether this share has priority over its siblings. */
   readonly #isFirst: boolean;
   /** Children with queued items. */
   readonly #backlogged = new Heap<Share<Item>>((left, right) => left.#finish < right.#finish);
   #isBacklogged = false;
+  /** The service that the first child has received since a sibling had a turn. */
+  #priorityCost = 0;
   /** The service that a continuously backlogged child would have received. */
   #virtualTime = 0;
   /** Service received so far and after the next item, in the parent's virtual time. */
@@ -62,11 +66,12 @@ export class Share<Item extends { readonly cost: number }> {
 
   /** Dequeues and charges the next item. Returns undefined if the next queue has become empty. */
   shift(): Item | undefined {
-    const child = this.#backlogged.pop();
+    const child = this.#nextChild();
     if (child === undefined) return this.items.shift();
     const item = child.shift();
     const cost = item?.cost ?? 0;
     child.#served += cost;
+    this.#priorityCost = child.#isFirst ? this.#priorityCost + cost : 0;
     // Siblings earn no credit for priority work. Otherwise a new share would have to wait until they had spent it.
     if (!child.#isFirst) this.#virtualTime += cost / (this.#backlogged.size + 1);
     child.#isBacklogged = false;
@@ -79,8 +84,8 @@ export class Share<Item extends { readonly cost: number }> {
     const { parent } = this;
     if (parent === undefined) return;
     this.#served += cost;
-    if (!this.#isFirst)
-      parent.#virtualTime += cost / (parent.#backlogged.size + (this.#isBacklogged ? 0 : 1));
+    if (this.#isFirst) parent.#priorityCost += cost;
+    else parent.#virtualTime += cost / (parent.#backlogged.size + (this.#isBacklogged ? 0 : 1));
     parent.charge(cost);
   }
 
@@ -105,6 +110,14 @@ export class Share<Item extends { readonly cost: number }> {
       child.prune();
       if (child.open + child.skipping + child.children.size === 0) this.children.delete(key);
     }
+  }
+
+  #nextChild(): Share<Item> | undefined {
+    const child = this.#backlogged.pop();
+    if (child === undefined || !child.#isFirst || this.#priorityCost < PRIORITY_COST_MAX) return child;
+    const sibling = this.#backlogged.pop();
+    if (sibling !== undefined) this.#backlogged.push(child);
+    return sibling ?? child;
   }
 
   #join(): void {

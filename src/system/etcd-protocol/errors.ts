@@ -107,7 +107,7 @@ const TRANSLATIONS: Record<ErrorCode, KnownError | { readonly code: GrpcCode }> 
   principal_exists: { code: "AlreadyExists" },
   no_leader: "noLeader",
   not_leader: "noLeader",
-  overloaded: "overloaded",
+  overloaded: { code: "Unavailable" },
   no_space: "noSpace",
   timeout: "timeout",
   lost_leadership: "timeout",

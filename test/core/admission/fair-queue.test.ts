@@ -262,6 +262,21 @@ t.test("a connection earns no credit while the priority queue is served", async 
   t.ok(bench.served.some(({ connection }) => connection === "new"));
 });
 
+t.test("the pages of long lists leave turns to their sender's other requests", async (t) => {
+  const bench = new Bench();
+  bench.add(600, { connection: FIRST });
+  bench.add(1, { connection: "small" });
+  bench.add(300, { connection: "new lists" });
+  bench.serve(WINDOW_COST_MIN / (16 * KIB), 20, () => 4096 * KIB);
+  bench.served.length = 0;
+  bench.serve(100, 20, () => 4096 * KIB);
+  t.equal(
+    bench.tenths(({ connection }) => connection === FIRST),
+    8,
+  );
+  t.ok(bench.served.some(({ connection }) => connection === "small"));
+});
+
 t.test("small requests do not wait behind a large one of each other sender", async (t) => {
   const bench = new Bench();
   for (let sender = 0; sender < 20; sender++) bench.add(2, { sender: `heavy ${sender}`, cost: 1024 * KIB });

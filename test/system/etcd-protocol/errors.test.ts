@@ -26,5 +26,5 @@ t.test("a refusal gets etcd's text if etcd has one, and else keeps its own", asy
 
 t.test("an overloaded cluster answers with the code that Go's client retries", async (t) => {
   const refusal = toEtcdError(new KvdError(failure("overloaded", "not_applied", "busy")));
-  t.match(refusal, { code: "Unavailable", message: /^kvd: too many requests/ });
+  t.match(refusal, { code: "Unavailable", message: /^kvd: busy$/ });
 });

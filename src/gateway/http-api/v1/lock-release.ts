@@ -13,7 +13,7 @@ import type { Context } from "../http/route.ts";
 const MARK_TTL_MS = 1_000;
 const ADVICE = "add fencing_token with the token that you got for the lock, or send an Idempotency-Key";
 const AMBIGUOUS = `this lease has held or released this lock before, so this request could be a late repetition; ${ADVICE}`;
-const NO_SPACE = `the store is too full to record this release; ${ADVICE}`;
+const NO_SPACE = `the store is too full or busy to record this release; ${ADVICE}`;
 
 /** Deletes the entry with this token. Returns undefined if there is none. */
 export async function release(
@@ -41,9 +41,8 @@ export async function releaseOnce(
   const reply = await client
     .txn({ if: [same], do: [{ delete: key }, marking], else: [marking] }, change)
     .catch((error: unknown) => {
-      throw hasCode(error, "no_space")
-        ? new KvdError({ ...(error as KvdError).failure, message: NO_SPACE })
-        : error;
+      if (!hasCode(error, "no_space") && !hasCode(error, "overloaded")) throw error;
+      throw new KvdError({ ...(error as KvdError).failure, message: NO_SPACE });
     });
   await client.delete(mark, timing).catch(() => undefined);
   return record && reply.succeeded ? reply : undefined;

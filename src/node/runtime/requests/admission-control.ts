@@ -82,6 +82,10 @@ export class AdmissionControl {
     });
   }
 
+  get isFree(): boolean {
+    return this.#queue.isFree;
+  }
+
   /** Whether `run` has work. */
   get isReady(): boolean {
     return this.#queue.isReady;

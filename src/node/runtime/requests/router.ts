@@ -1,4 +1,4 @@
-import { costOf, isUrgent, proxiedCostOf, storedCostOf } from "../../../core/admission/cost.ts";
+import { costOf, isUrgent, proxiedCostOf, storedCostOf, valueCostOf } from "../../../core/admission/cost.ts";
 import { FIRST } from "../../../core/admission/share.ts";
 import { failure } from "../../../core/base/errors.ts";
 import { type GroupId, NOBODY, type NodeId, ROOT_GROUP } from "../../../core/base/ids.ts";
@@ -210,9 +210,12 @@ export class Router {
   }
 
   #parse(request: Request): Parsed {
+    const state = this.#groups.get(request.group ?? ROOT_GROUP)?.state;
+    // The lookup takes time, and matters only if requests have to wait.
+    if (request.kind === "get" && !this.admission.isFree)
+      return { command: undefined, storedCost: valueCostOf(state?.sizeOf(request.key) ?? 0) };
     const command = request.kind === "mutate" ? decodeCommand(request.command) : undefined;
     if (command === undefined || typeof command === "string") return NO_COMMAND;
-    const state = this.#groups.get(request.group ?? ROOT_GROUP)?.state;
     return { command, storedCost: storedCostOf(command, (key) => state?.sizeOf(key) ?? 0) };
   }
 
