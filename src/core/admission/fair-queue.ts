@@ -87,6 +87,8 @@ export class FairQueue<Work extends Job> {
   #calmUntilMs = Number.NEGATIVE_INFINITY;
   /** Cost served per ms. Infinite until requests have been queued for a full period. */
   #rate = Number.POSITIVE_INFINITY;
+  /** The same for the size of the answers. Senders share those too, so a small request overtakes large reads at this rate. */
+  #answerRate = 0;
   #refusableBytes = EARLY_REFUSALS.bytesMax;
 
   constructor(clock: Pick<Clock, "nowMs">, handler: JobHandler<Work>) {
@@ -169,6 +171,7 @@ export class FairQueue<Work extends Job> {
     share.count(-1, 0);
     this.#window.leave(cohort, cost);
     if (answerBytes === undefined) return;
+    this.#period.answerBytes += answerBytes;
     const isWanted = this.#root.waitingCost > 0;
     if (isWanted) share.charge(answerBytes);
     this.#window.adapt(cost, answerBytes, this.#clock.nowMs() - ticket.sinceMs, isWanted);
@@ -224,7 +227,8 @@ export class FairQueue<Work extends Job> {
 
   /** Whether to reject a job early because it would start too late. Records the rejection. */
   #refusesEarly({ deadlineMs, bytes }: Work, costAhead: number, nowMs: number): boolean {
-    if (nowMs + costAhead / this.#rate <= deadlineMs || this.#refusableBytes <= 0) return false;
+    if (nowMs + costAhead / (this.#rate + this.#answerRate) <= deadlineMs || this.#refusableBytes <= 0)
+      return false;
     this.#refusableBytes -= REQUEST_COST + bytes;
     this.#period.wasSlow = true;
     return true;
@@ -260,11 +264,12 @@ export class FairQueue<Work extends Job> {
   }
 
   #beginPeriod(nowMs: number): void {
-    const { sinceMs, startedCost, wasEmpty, wasFull } = this.#period;
+    const { sinceMs, startedCost, answerBytes, wasEmpty, wasFull } = this.#period;
     // A single slow second, such as during an election, is a poor predictor of throughput.
     const rateMin = Number.isFinite(this.#rate) ? 0.75 * this.#rate : 0;
     const isMeasured = !wasEmpty && startedCost > 0;
     this.#rate = isMeasured ? Math.max(rateMin, startedCost / (nowMs - sinceMs)) : Number.POSITIVE_INFINITY;
+    this.#answerRate = Math.max(0.75 * this.#answerRate, answerBytes / (nowMs - sinceMs));
     this.#refusableBytes = Math.min(EARLY_REFUSALS.bytesMax, this.#refusableBytes + EARLY_REFUSALS.bytes);
     this.#window.beginPeriod(wasFull);
     this.#root.prune();
@@ -282,6 +287,7 @@ export class FairQueue<Work extends Job> {
 interface Period {
   readonly sinceMs: number;
   startedCost: number;
+  answerBytes: number;
   /** Whether the queue was ever empty, whether any job waited, and whether any waited too long. */
   wasEmpty: boolean;
   wasFull: boolean;
@@ -291,5 +297,13 @@ interface Period {
 }
 
 function newPeriod(sinceMs: number): Period {
-  return { sinceMs, startedCost: 0, wasEmpty: false, wasFull: false, wasSlow: false, lateSender: undefined };
+  return {
+    sinceMs,
+    startedCost: 0,
+    answerBytes: 0,
+    wasEmpty: false,
+    wasFull: false,
+    wasSlow: false,
+    lateSender: undefined,
+  };
 }

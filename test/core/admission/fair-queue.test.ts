@@ -140,6 +140,13 @@ t.test("once the rate is known, a job that would begin too late is refused at on
   );
 });
 
+t.test("a small job is not refused for the slow start of large reads, which it overtakes", async (t) => {
+  const bench = new Bench();
+  for (let connection = 1; connection <= 400; connection++) bench.add(1, { connection, cost: 32 * KIB });
+  bench.serve(200, 100, () => 4096 * KIB);
+  t.equal(bench.add(1, { connection: "small", cost: 32 * KIB, deadlineMs: bench.nowMs + 2000 }), 1);
+});
+
 t.test(
   "the expected wait follows the rate of service, even if each job is quick once it has begun",
   async (t) => {

@@ -99,7 +99,10 @@ class Bench {
       handOver: note("hand-over"),
       step: note("step"),
       time: { timeMs: 1 },
-      state: { hashes: { watermark: 1, at: () => undefined } },
+      state: {
+        hashes: { watermark: 1, at: () => undefined },
+        machine: { expiries: { bytes: 0, growthBy: () => 0 } },
+      },
       writes: { admit: note("admit"), lastRevisionAt: () => 1 },
       queries: { read: note("read"), watch: note("watch"), cancelWatch: () => undefined },
       snapshots: {
