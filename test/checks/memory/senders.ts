@@ -168,7 +168,7 @@ async function byEtcd(
     peerMaxConcurrentStreams: count,
     settings: { initialWindowSize: 2 ** 22 },
   };
-  const sessions = times(isSpread ? CONNECTIONS : 1, () => {
+  const sessions = times(isSpread ? Math.min(CONNECTIONS, count) : 1, () => {
     const session = connect(
       cluster.etcdUrls()[0] ?? "",
       options,
