@@ -5,7 +5,7 @@ import { Fifo } from "../transport/fifo.ts";
 /** The key of the highest-priority child. */
 export const FIRST = Symbol("first");
 /** After that child has received this much, a sibling gets one turn. Otherwise long lists would starve small requests. */
-export const PRIORITY_COST_MAX = 16 * 2 ** 20;
+const PRIORITY_COST_MAX = 16 * 2 ** 20;
 
 /**
  * The scheduler for all of kvd's queues: round-robin, weighted by cost. Shares form a tree, such as the whole queue, its

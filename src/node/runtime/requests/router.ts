@@ -210,13 +210,16 @@ export class Router {
   }
 
   #parse(request: Request): Parsed {
-    const state = this.#groups.get(request.group ?? ROOT_GROUP)?.state;
     // The lookup takes time, and matters only if requests have to wait.
     if (request.kind === "get" && !this.admission.isFree)
-      return { command: undefined, storedCost: valueCostOf(state?.sizeOf(request.key) ?? 0) };
+      return { command: undefined, storedCost: valueCostOf(this.#sizeOf(request, request.key)) };
     const command = request.kind === "mutate" ? decodeCommand(request.command) : undefined;
     if (command === undefined || typeof command === "string") return NO_COMMAND;
-    return { command, storedCost: storedCostOf(command, (key) => state?.sizeOf(key) ?? 0) };
+    return { command, storedCost: storedCostOf(command, (key) => this.#sizeOf(request, key)) };
+  }
+
+  #sizeOf({ group = ROOT_GROUP }: Request, key: Uint8Array): number {
+    return this.#groups.get(group)?.state.sizeOf(key) ?? 0;
   }
 
   /** Issues an internal request with full access. */
