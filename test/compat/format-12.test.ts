@@ -48,7 +48,7 @@ t.test(
         t.match(record, { modRevision: revision, version: 4 });
         t.match(await client.status(addressOf(2), LONG_TIMEOUT), { alarms: [], keys: 3 });
         const cluster = { endpoints: () => [formatEndpoint(addressOf(1))] };
-        const kvadm = (line: string) => runAt(cluster, KVADM, line.split(" "), "60s");
+        const kvadm = (line: string) => runAt(cluster, KVADM, line.split(" "));
         t.match(await kvadm("shard create vis --groups 2"), { status: 0 });
         t.match(await kvadm("check"), { status: 0, stdout: /^[12] +n2 .* 1 +equal$/m });
         t.equal(await read("visits"), "42");

@@ -20,7 +20,7 @@ export const addressOf = (network: number, index: number) => ({
 /** Runs command lines against these nodes. */
 export function at(endpoints: string[], ...flags: string[]) {
   return (program: Program, line: string) =>
-    runAt({ endpoints: () => endpoints }, program, [...line.split(" "), ...flags], "60s");
+    runAt({ endpoints: () => endpoints }, program, [...line.split(" "), ...flags]);
 }
 
 /** The unpacked files that a release has written, and the nodes that run on them. */

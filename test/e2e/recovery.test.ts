@@ -38,7 +38,7 @@ await admin.createPrincipal("deploy", { role: "read-write", verifier: verifierOf
 function type(line: string, keyFile = ADMIN_KEY) {
   const [name, ...words] = wordsOf(line);
   const key = words.includes("--key-file") ? [] : ["--key-file", keyFile];
-  return runAt(cluster, name === "kvadm" ? KVADM : KVCLI, [...words, ...key], "60s");
+  return runAt(cluster, name === "kvadm" ? KVADM : KVCLI, [...words, ...key]);
 }
 
 /** The commands in the blocks of one section of the page. */

@@ -25,8 +25,7 @@ t.test("growth retires the first member's file, and a client refuses what a copy
   withDirectory(async (dir) => {
     const [port = 0, otherPort] = await freePorts(2);
     const [file, copy, keyFile] = [`${dir}/s/n1.node`, `${dir}/mounted`, `${dir}/s/admin.key`];
-    const kvadm = (line: string) =>
-      runAt({ endpoints: () => [`127.0.0.1:${port}`] }, KVADM, line.split(" "), "60s");
+    const kvadm = (line: string) => runAt({ endpoints: () => [`127.0.0.1:${port}`] }, KVADM, line.split(" "));
     const admin = (line: string) => kvadm(`${line} --key-file ${keyFile}`);
     const start = (from: string, volume: string) =>
       spawn(

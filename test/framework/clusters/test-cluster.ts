@@ -17,6 +17,7 @@ import { readState, writeState } from "../../../src/tools/dev/state-file.ts";
 import { runProgram } from "../processes/programs.ts";
 import { runWith } from "../processes/run-at.ts";
 import { type Scope, tempDirectory } from "../scope.ts";
+import { PATIENT } from "./with-cluster.ts";
 
 /** By default: three unencrypted nodes without HTTP, in a temporary directory. */
 export interface ClusterOptions extends DevOptions, Pick<NewCluster, "advertised"> {
@@ -43,7 +44,7 @@ export class TestCluster extends DevCluster {
 
   /** Opens a client, which is closed before the nodes stop. */
   async client(options: Partial<ClientOptions> = {}): Promise<Client> {
-    const client = await openClient({ ...this.access, ...options });
+    const client = await openClient({ ...this.access, ...PATIENT, ...options });
     this.#scope.teardown(() => client.close());
     return client;
   }

@@ -23,7 +23,7 @@ export function runAt(
   cluster: Pick<DevCluster, "endpoints">,
   program: Program,
   argv: readonly string[],
-  timeout?: string,
+  timeout = "60s",
 ) {
   return runWith(program, argv, { KVD_ENDPOINTS: cluster.endpoints().join(","), KVD_TIMEOUT: timeout });
 }
