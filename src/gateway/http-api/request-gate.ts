@@ -119,18 +119,14 @@ export class RequestGate {
     return new Promise((resume) => this.#services.intake.add("step", request, resume));
   }
 
-  #wait(route: Route, sender: string, request: FastifyRequest): Promise<void> {
-    return new Promise((begin, reject) => {
-      const { clock, client, intake } = this.#services;
-      const sinceMs = clock.nowMs();
-      // Each route has its own queue, so renewals and health checks do not wait behind data.
-      intake.add("request", `${route.path} ${sender}`, () => {
-        const waitedMs = clock.nowMs() - sinceMs;
-        client.noteWait(sender, waitedMs);
-        if (waitedMs > (timeoutOf(route, request) ?? DEFAULT_TIMEOUT_MS)) reject(new KvdError(TOO_MUCH));
-        else begin();
-      });
-    });
+  async #wait(route: Route, sender: string, request: FastifyRequest): Promise<void> {
+    const { clock, client, intake } = this.#services;
+    const sinceMs = clock.nowMs();
+    // Each route has its own queue, so renewals and health checks do not wait behind data.
+    await new Promise<void>((resume) => intake.add("request", `${route.path} ${sender}`, resume));
+    const waitedMs = clock.nowMs() - sinceMs;
+    client.noteWait(sender, waitedMs);
+    if (waitedMs > (timeoutOf(route, request) ?? DEFAULT_TIMEOUT_MS)) throw new KvdError(TOO_MUCH);
   }
 
   /** A chunked body has no declared size. Treat it as large unless it arrives completely in this pass. */

@@ -59,6 +59,13 @@ t.test("a pass begins only a few requests, and a renewal overtakes the writes of
   t.equal(world.revision, 100);
 });
 
+t.test("a request with an unknown parameter gets a 400, also if it was queued", async (t) => {
+  const { gateway, world } = setUp(t);
+  const answers = Array.from({ length: 3 * PASS_REQUESTS }, () => gateway.app.inject("/v1/kv/a?color=red"));
+  const statuses = (await world.resolve(Promise.all(answers))).map(({ statusCode }) => statusCode);
+  t.strictSame(new Set(statuses), new Set([400]));
+});
+
 t.test("a large body without capacity is refused unread, and a small one does not wait", async (t) => {
   const { ask, seen, world } = await withStalledUploads(t);
   t.match(await ask("PUT /v1/kv/large?timeout=100ms", { body: new Uint8Array(LARGE_BYTES) }), {
