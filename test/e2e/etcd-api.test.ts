@@ -4,6 +4,7 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { readlink } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { isEtcdError } from "../../src/system/etcd-protocol/errors.ts";
 import { GrpcClient } from "../../src/system/etcd-protocol/grpc-client.ts";
@@ -13,6 +14,7 @@ import type { DevCluster } from "../../src/tools/dev/cluster.ts";
 import { freePorts } from "../../src/tools/dev/ports.ts";
 import { ownEtcdApi } from "../framework/etcd/shared-etcd-api.ts";
 import { WatchLog } from "../framework/etcd/watch-log.ts";
+import { childrenOf } from "../framework/processes/process-usage.ts";
 import { isInstalled } from "../framework/processes/processes.ts";
 import { runProgram } from "../framework/processes/programs.ts";
 import { promtoolProblems } from "../framework/processes/prometheus.ts";
@@ -170,7 +172,7 @@ t.test("the etcd listener of a plain node", async (t) => {
   });
 
   await t.test(
-    "it ends with its node, and a node whose etcd listener has no port does not start",
+    "it ends with its node, and a node starts only once its etcd listener has a port",
     async (t) => {
       const listener = identify(gatewayPids(cluster).at(-1)!);
       await cluster.kill("n1");
@@ -184,6 +186,12 @@ t.test("the etcd listener of a plain node", async (t) => {
       const { status, stderr } = await runProgram("kvd", ["start", "--data-dir", node.dir, ...flags]);
       t.equal(status, 9);
       t.match(stderr, /^kvd: cannot listen on .* the port is in use; choose another with etcd.listen/);
+      // The gateway of a killed node can be slow to release the port.
+      cluster.start("n1");
+      await until("a gateway has started", async () => childrenOf(cluster.pids()[0]!).length > 0);
+      await sleep(1_000);
+      other.close();
+      await cluster.waitForAnswer("n1", 60_000);
     },
   );
 });

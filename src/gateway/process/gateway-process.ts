@@ -43,6 +43,8 @@ import { tlsOrProblem, watchTls } from "./tls-files.ts";
 const SURPLUS_ALARM_MS = 60_000;
 /** How often a closed port tries to open. */
 const RETRY_MS = 2_000;
+/** How long a starting gateway waits for its port. */
+const RELEASE = { tries: 40, pauseMs: 100 };
 
 const PORT_NAMES = { etcd: "the etcd port", http: "the HTTPS port" } as const;
 
@@ -191,7 +193,10 @@ async function openPort<Config extends ListenerConfig>(
       onLoaded(renewed);
     });
   };
-  // At the node's start, a port in use is a mistake in the settings, and ends the node.
+  // The gateway of a killed node may still be closing its connections.
+  for (let left = RELEASE.tries; left > 0 && (await isInUse(config.listen)); left--)
+    await pause(RELEASE.pauseMs);
+  // At the node's start, a port that stays in use is a mistake in the settings, and ends the node.
   const clearance = await clearanceFor(name, config, context.setup.isRestart === true);
   if (clearance !== undefined) return serve(clearance);
   const interim = await meanwhile?.(config, context);
