@@ -1,5 +1,6 @@
 import { SLOT_KEYS_MAX, TXN_BYTES_MAX } from "../base/limits.ts";
 import { admissionOf, type Command, type Operation, slotBytesOf, workInKeys } from "../kv/command.ts";
+import type { KeyInterval } from "../kv/key-record.ts";
 import { COPIES, type SizeOf, sizesUpTo } from "../kv/operations/value-cost.ts";
 import type { CallHead } from "../wire/port-codec.ts";
 import type { Reply } from "../wire/reply-messages.ts";
@@ -10,16 +11,27 @@ import { WINDOW_COST_MIN } from "./window.ts";
 
 /** The minimum cost of a request. */
 export const REQUEST_COST = 1024;
+/** The highest cost of a small request. A read of 64 KiB, or of about 100 small keys, has less. */
+export const SMALL_COST_MAX = 8 * REQUEST_COST;
+/** Reading is this much faster than writing. */
+const READ_SPEEDUP = 16;
 /** A range request may scan thousands of keys, which is not known until it completes. */
 const WALK_COST = 32 * REQUEST_COST;
 /** The cost of a write that may scan a full slot's worth of keys. It blocks later writes, so the minimum window admits only two. */
 const SLOT_COST = WINDOW_COST_MIN / 2;
 
+/** What the store has now, from which the cost of a read follows. */
+export interface StoredSizes {
+  readonly sizeOf: SizeOf;
+  /** The size of each key of an interval, with its value. */
+  sizesIn(interval: KeyInterval): Iterable<number>;
+}
+
 /**
- * The cost of a request, excluding its response. `operation` is set for writes. Undefined for requests that are never
- * queued: those that keep the cluster running, and watches, which the node paces separately.
+ * The cost of a request. `operation` is set for writes. Undefined for requests that are never queued: those that keep the
+ * cluster running, and watches, which the node paces separately. Without `stored`, a read is judged by its limit.
  */
-export function costOf(request: Request, operation: Operation | undefined): number | undefined {
+export function costOf(request: Request, operation?: Operation, stored?: StoredSizes): number | undefined {
   switch (request.kind) {
     case "mutate": {
       if (operation === undefined || admissionOf(operation) === "exempt") return undefined;
@@ -31,11 +43,14 @@ export function costOf(request: Request, operation: Operation | undefined): numb
       return REQUEST_COST + request.command.length + walkCost;
     }
     case "get":
-      return REQUEST_COST;
-    case "range":
+      return stored === undefined ? REQUEST_COST : readCost([stored.sizeOf(request.key)], 1);
+    case "range": {
+      const counts = "counts" in request || "alsoCounts" in request;
+      return pageCost(request, counts, request.revision === undefined ? stored : undefined);
+    }
     case "history":
     case "leases":
-      return pageCost(request.limit, "counts" in request || "alsoCounts" in request);
+      return limitCost(request.limit);
     default:
       return undefined;
   }
@@ -48,13 +63,27 @@ export function storedCostOf(command: Command, sizeOf: SizeOf): number {
   return Math.min(TXN_BYTES_MAX, Math.floor(bytes / (COPIES.read + COPIES.written)));
 }
 
-/** What its value adds to the cost of a get: enough that only gets of small values bypass the queue. */
-export function valueCostOf(bytes: number): number {
-  return Math.min(WALK_COST, bytes);
+function pageCost(
+  page: KeyInterval & { readonly limit: number },
+  counts: boolean,
+  stored?: StoredSizes,
+): number {
+  const limit = counts ? Number.POSITIVE_INFINITY : page.limit;
+  return stored === undefined ? limitCost(limit) : readCost(stored.sizesIn(page), limit);
 }
 
-function pageCost(limit: number, counts: boolean): number {
-  return counts ? WALK_COST : Math.min(WALK_COST, (1 + limit) * REQUEST_COST);
+function limitCost(limit: number): number {
+  return Math.min(WALK_COST, (1 + limit) * REQUEST_COST);
+}
+
+/** Looks at no more sizes than a small read has. A larger one is charged for its answer afterwards. */
+function readCost(sizes: Iterable<number>, limit: number): number {
+  let cost = REQUEST_COST;
+  for (const bytes of Iterator.from(sizes).take(limit)) {
+    cost += Math.ceil((REQUEST_COST + bytes) / READ_SPEEDUP);
+    if (cost > SMALL_COST_MAX) return WALK_COST;
+  }
+  return cost;
 }
 
 /**
@@ -66,12 +95,13 @@ export function proxiedCostOf(
   request: Request,
   operation: Operation | undefined,
   { pages }: CallHead,
+  stored?: StoredSizes,
 ): number | undefined {
   if (request.kind === "floor" && pages.success.length > 0) {
-    const sum = pages.success.reduce((cost, { limit, counts }) => cost + pageCost(limit, counts), 0);
+    const sum = pages.success.reduce((cost, page) => cost + pageCost(page, page.counts, stored), 0);
     return Math.min(SLOT_COST, sum);
   }
-  return request.kind === "watch" && request.waitMs === 0 ? WALK_COST : costOf(request, operation);
+  return request.kind === "watch" && request.waitMs === 0 ? WALK_COST : costOf(request, operation, stored);
 }
 
 /** Whether the request may bypass the queue. At most `URGENT_MAX` per connection do. */

@@ -8,7 +8,7 @@
 import { assert } from "../base/assert.ts";
 import { type Failure, failure } from "../base/errors.ts";
 import type { Clock } from "../base/seams.ts";
-import { REQUEST_COST } from "./cost.ts";
+import { REQUEST_COST, SMALL_COST_MAX } from "./cost.ts";
 import { Share } from "./share.ts";
 import { type Cohort, Window } from "./window.ts";
 
@@ -27,7 +27,7 @@ export const OVERLOAD_MS = 500;
  * A connection is light if it has fewer requests than this and none is queued. Its small requests start immediately, up
  * to this many per sender.
  */
-export const LIGHT = { openMax: 8, costMax: 8 * REQUEST_COST };
+export const LIGHT = { openMax: 8, costMax: SMALL_COST_MAX };
 /** Urgent requests per connection that start immediately and bypass the window. Any more are treated as a flood. */
 export const URGENT_MAX = 64;
 /**
@@ -46,6 +46,8 @@ const TOO_MUCH = failure(
 export interface Job {
   /** The request's principal, or else its client address. */
   readonly sender: string;
+  /** A sender's large reads have one share together, so that any number of them delays its other jobs by only one. */
+  readonly isLargeRead?: boolean;
   /** Identifies the connection. `FIRST` has priority over the sender's other connections. */
   readonly connection: unknown;
   /** Urgent jobs have a separate queue within their connection's share. */
@@ -87,8 +89,6 @@ export class FairQueue<Work extends Job> {
   #calmUntilMs = Number.NEGATIVE_INFINITY;
   /** Cost served per ms. Infinite until requests have been queued for a full period. */
   #rate = Number.POSITIVE_INFINITY;
-  /** The same for the size of the answers. Senders share those too, so a small request overtakes large reads at this rate. */
-  #answerRate = 0;
   #refusableBytes = EARLY_REFUSALS.bytesMax;
 
   constructor(clock: Pick<Clock, "nowMs">, handler: JobHandler<Work>) {
@@ -120,7 +120,7 @@ export class FairQueue<Work extends Job> {
   add(job: Work, nowMs: number, usedPart = 0): Ticket<Work> | Failure {
     const { cost } = job;
     const sender = this.#root.child(job.sender);
-    const connection = sender.child(job.connection);
+    const connection = sender.child(job.isLargeRead === true).child(job.connection);
     const share = connection.child(job.isUrgent);
     if (job.isUrgent && share.skipping < URGENT_MAX) {
       share.skipping++;
@@ -171,7 +171,6 @@ export class FairQueue<Work extends Job> {
     share.count(-1, 0);
     this.#window.leave(cohort, cost);
     if (answerBytes === undefined) return;
-    this.#period.answerBytes += answerBytes;
     const isWanted = this.#root.waitingCost > 0;
     if (isWanted) share.charge(answerBytes);
     this.#window.adapt(cost, answerBytes, this.#clock.nowMs() - ticket.sinceMs, isWanted);
@@ -227,8 +226,7 @@ export class FairQueue<Work extends Job> {
 
   /** Whether to reject a job early because it would start too late. Records the rejection. */
   #refusesEarly({ deadlineMs, bytes }: Work, costAhead: number, nowMs: number): boolean {
-    if (nowMs + costAhead / (this.#rate + this.#answerRate) <= deadlineMs || this.#refusableBytes <= 0)
-      return false;
+    if (nowMs + costAhead / this.#rate <= deadlineMs || this.#refusableBytes <= 0) return false;
     this.#refusableBytes -= REQUEST_COST + bytes;
     this.#period.wasSlow = true;
     return true;
@@ -264,12 +262,11 @@ export class FairQueue<Work extends Job> {
   }
 
   #beginPeriod(nowMs: number): void {
-    const { sinceMs, startedCost, answerBytes, wasEmpty, wasFull } = this.#period;
+    const { sinceMs, startedCost, wasEmpty, wasFull } = this.#period;
     // A single slow second, such as during an election, is a poor predictor of throughput.
     const rateMin = Number.isFinite(this.#rate) ? 0.75 * this.#rate : 0;
     const isMeasured = !wasEmpty && startedCost > 0;
     this.#rate = isMeasured ? Math.max(rateMin, startedCost / (nowMs - sinceMs)) : Number.POSITIVE_INFINITY;
-    this.#answerRate = Math.max(0.75 * this.#answerRate, answerBytes / (nowMs - sinceMs));
     this.#refusableBytes = Math.min(EARLY_REFUSALS.bytesMax, this.#refusableBytes + EARLY_REFUSALS.bytes);
     this.#window.beginPeriod(wasFull);
     this.#root.prune();
@@ -287,7 +284,6 @@ export class FairQueue<Work extends Job> {
 interface Period {
   readonly sinceMs: number;
   startedCost: number;
-  answerBytes: number;
   /** Whether the queue was ever empty, whether any job waited, and whether any waited too long. */
   wasEmpty: boolean;
   wasFull: boolean;
@@ -297,13 +293,5 @@ interface Period {
 }
 
 function newPeriod(sinceMs: number): Period {
-  return {
-    sinceMs,
-    startedCost: 0,
-    answerBytes: 0,
-    wasEmpty: false,
-    wasFull: false,
-    wasSlow: false,
-    lateSender: undefined,
-  };
+  return { sinceMs, startedCost: 0, wasEmpty: false, wasFull: false, wasSlow: false, lateSender: undefined };
 }

@@ -4,7 +4,7 @@ import { Fifo } from "../transport/fifo.ts";
 
 /** The key of the highest-priority child. */
 export const FIRST = Symbol("first");
-/** After that child has received this much, a sibling gets one turn. Otherwise long lists would starve small requests. */
+/** After that child has received this much, a sibling gets one turn. Otherwise long lists would starve new ones. */
 const PRIORITY_COST_MAX = 16 * 2 ** 20;
 
 /**

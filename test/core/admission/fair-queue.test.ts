@@ -140,11 +140,17 @@ t.test("once the rate is known, a job that would begin too late is refused at on
   );
 });
 
-t.test("a small job is not refused for the slow start of large reads, which it overtakes", async (t) => {
+t.test("small jobs wait for one large read of their sender at a time, however many are queued", async (t) => {
   const bench = new Bench();
-  for (let connection = 1; connection <= 400; connection++) bench.add(1, { connection, cost: 32 * KIB });
-  bench.serve(200, 100, () => 4096 * KIB);
-  t.equal(bench.add(1, { connection: "small", cost: 32 * KIB, deadlineMs: bench.nowMs + 2000 }), 1);
+  const large = { cost: 32 * KIB, isLargeRead: true };
+  const answerBytes = ({ isLargeRead }: Job) => (isLargeRead ? 1024 * KIB : 0);
+  bench.add(400, { ...large, connection: FIRST });
+  for (let connection = 1; connection <= 400; connection++) bench.add(1, { ...large, connection });
+  bench.serve(200, 20, answerBytes);
+  t.equal(bench.add(50, { cost: 2 * KIB, deadlineMs: bench.nowMs + 2000 }), 50);
+  bench.served.length = 0;
+  bench.serve(bench.underWay.length + 55, 20, answerBytes);
+  t.equal(bench.served.filter(({ isLargeRead }) => !isLargeRead).length, 50);
 });
 
 t.test(

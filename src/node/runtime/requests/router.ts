@@ -1,4 +1,11 @@
-import { costOf, isUrgent, proxiedCostOf, storedCostOf, valueCostOf } from "../../../core/admission/cost.ts";
+import {
+  costOf,
+  isUrgent,
+  proxiedCostOf,
+  SMALL_COST_MAX,
+  type StoredSizes,
+  storedCostOf,
+} from "../../../core/admission/cost.ts";
 import { FIRST } from "../../../core/admission/share.ts";
 import { failure } from "../../../core/base/errors.ts";
 import { type GroupId, NOBODY, type NodeId, ROOT_GROUP } from "../../../core/base/ids.ts";
@@ -185,9 +192,11 @@ export class Router {
     if (forbidden !== undefined) return this.relay.refuse(origin, request, forbidden);
     const { command, storedCost } = parsed ?? this.#parse(request);
     const caller = call?.head.sender ? call.head : undefined;
+    // Measuring a read takes time, and matters only if requests have to wait.
+    const stored = this.admission.isFree ? undefined : this.#stateOf(request);
     const cost = caller
-      ? proxiedCostOf(request, command?.operation, caller)
-      : costOf(request, command?.operation);
+      ? proxiedCostOf(request, command?.operation, caller, stored)
+      : costOf(request, command?.operation, stored);
     // A link without permissions is refused at once, and must not get the answer to its principal's write.
     const isStranger = rights !== undefined && rights.role === undefined;
     if (cost === undefined || isStranger || !("timeoutMs" in request) || !this.#isHere(request))
@@ -199,6 +208,7 @@ export class Router {
       command,
       author: write && this.#context.rights.senderOf(rights, write.principal),
       sender: caller?.sender || principal || (arrival.client ?? write?.source ?? "(members)"),
+      isLargeRead: write === undefined && cost > SMALL_COST_MAX,
       connection: connectionOf(arrival, write, caller),
       isUrgent: isUrgent(command?.operation),
       // A queued request keeps its entire payload in memory, regardless of content.
@@ -210,16 +220,13 @@ export class Router {
   }
 
   #parse(request: Request): Parsed {
-    // The lookup takes time, and matters only if requests have to wait.
-    if (request.kind === "get" && !this.admission.isFree)
-      return { command: undefined, storedCost: valueCostOf(this.#sizeOf(request, request.key)) };
     const command = request.kind === "mutate" ? decodeCommand(request.command) : undefined;
     if (command === undefined || typeof command === "string") return NO_COMMAND;
-    return { command, storedCost: storedCostOf(command, (key) => this.#sizeOf(request, key)) };
+    return { command, storedCost: storedCostOf(command, (key) => this.#stateOf(request)?.sizeOf(key) ?? 0) };
   }
 
-  #sizeOf({ group = ROOT_GROUP }: Request, key: Uint8Array): number {
-    return this.#groups.get(group)?.state.sizeOf(key) ?? 0;
+  #stateOf({ group = ROOT_GROUP }: Request): StoredSizes | undefined {
+    return this.#groups.get(group)?.state;
   }
 
   /** Issues an internal request with full access. */

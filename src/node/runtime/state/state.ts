@@ -4,6 +4,7 @@ import { type Failure, failure } from "../../../core/base/errors.ts";
 import type { GroupId, Slot } from "../../../core/base/ids.ts";
 import { KEY_BYTES_MAX, OVERLAY_BYTES_MAX, SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
+import { invalidIntervalReason } from "../../../core/kv/arguments/invalid-reasons.ts";
 import type { Batch } from "../../../core/kv/command.ts";
 import { keysOfOperation } from "../../../core/kv/command.ts";
 import type { EventReader } from "../../../core/kv/history/change-record.ts";
@@ -121,6 +122,12 @@ export class State {
   /** An upper bound on the size of a key's value. The key may come from a request that is not validated yet. */
   readonly sizeOf: SizeOf = (key) =>
     key.length > KEY_BYTES_MAX || this.#isIdle() ? 0 : this.#loaded.overlay.valueBytes(key);
+
+  /** The size of each key of an interval, with its value. The interval may not be validated yet either. */
+  *sizesIn({ start, end }: KeyInterval): Iterable<number> {
+    if (invalidIntervalReason(start, end) !== undefined || this.#isIdle()) return;
+    for (const [key] of this.#loaded.overlay.scanHeads(start, end)) yield key.length + this.sizeOf(key);
+  }
 
   /** The retained history of key changes. */
   get events(): EventReader {
