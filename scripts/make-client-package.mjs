@@ -23,8 +23,14 @@ async function writeCommonJs(entry) {
   await build({
     input: `./${entry}.js`,
     platform: "node",
-    external: /^protobufjs/,
-    output: { file: `commonjs/${entry}.js`, format: "cjs", strict: true, comments: false },
+    external: /^(?:protobufjs|ws$)/,
+    output: {
+      file: `commonjs/${entry}.js`,
+      format: "cjs",
+      strict: true,
+      comments: false,
+      codeSplitting: false,
+    },
   });
   for (const file of reachable(".d.ts", entry)) cpSync(file, join("commonjs", file));
   writeFileSync("commonjs/package.json", '{ "type": "commonjs" }\n');
@@ -56,7 +62,7 @@ const manifest = {
   types: `./commonjs/${ENTRY}.d.ts`,
   exports: { ".": JSON.parse(JSON.stringify(kvd.exports["./client"]).replaceAll("./build/", "./")) },
   // The library also uses koffi and sodium-native if the program has them, but it needs no native code.
-  dependencies: { protobufjs: kvd.dependencies.protobufjs },
+  dependencies: { protobufjs: kvd.dependencies.protobufjs, ws: kvd.dependencies.ws },
 };
 
 const code = reachable(".js");

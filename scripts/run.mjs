@@ -124,6 +124,7 @@ const PROGRAMS = {
     operations: ["bench/commands/operations.ts", "every operation and interface versus etcd, at two sizes"],
     configuration: ["bench/commands/configuration.ts", "kvcli apply and client.live, by the number of keys"],
     latency: ["bench/commands/latency.ts", "single puts and gets, on cold and warm nodes"],
+    relay: ["bench/commands/relay.ts", "the library over a WebSocket versus UDP"],
     peers: ["bench/commands/peers.ts", "kvd versus etcd and ZooKeeper"],
     kubernetes: ["bench/commands/kubernetes.ts", "a real kube-apiserver on kvd and on etcd"],
     door: ["bench/commands/etcd-api.ts", "kvd versus etcd, on typical etcd workloads"],

@@ -411,6 +411,17 @@ export class Client {
 
   /** Creates a principal, which authenticates with the secret that `verifier` was derived from. */
   async createPrincipal(id: string, options: CreatePrincipalOptions): Promise<PrincipalReply> {
+    if (options?.ttlMs !== undefined) {
+      const { role, prefix = "", verifier, ttlMs, ...others } = options;
+      const own = {
+        role,
+        prefix: bytesOf(prefix),
+        grants: [],
+        verifier: verifierOf(verifier),
+        passwordHash: "",
+      };
+      return this.changeAccess({ kind: "add-expiring-principal", id, ttlMs, ...own }, others);
+    }
     return this.#caller.change(() => {
       const { role, prefix = "", verifier } = options;
       return { kind: "principal-create", id, role, prefix: bytesOf(prefix), verifier: verifierOf(verifier) };

@@ -25,7 +25,7 @@ export type { CurrentWatch } from "./watches/current-watch.ts";
 export type { Watch } from "./watches/watch.ts";
 
 /**
- * Opens a client with its own UDP socket. Endpoints are host names or IP addresses, and default to
+ * Opens a client with its own socket. Endpoints are host names, IP addresses or URLs, and default to
  * KVD_ENDPOINTS. Rejects with `bad_request` for invalid options, and also rejects if no socket can be opened
  * or the runtime's cipher fails its self-test.
  */

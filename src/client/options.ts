@@ -28,13 +28,16 @@ export interface ClientOptions {
   readonly key?: string;
   /** A file that contains only the token. It must not be world-readable. */
   readonly keyFile?: string;
+  /** For `https://` endpoints: a PEM file of the CAs to trust, in place of those of Node and of the system. */
+  readonly caFile?: string;
 }
 
 /** Options of `openClient`. */
 export interface OpenOptions extends Omit<ClientOptions, "endpoints"> {
   /**
-   * Members of the cluster, as `{ host, port }`, `HOST` or `HOST:PORT`, or as one comma-separated string. If
-   * omitted, the client uses KVD_ENDPOINTS (or 127.0.0.1:7400) and KVD_KEY_FILE.
+   * Members of the cluster, as `{ host, port }`, `HOST` or `HOST:PORT`, or as one comma-separated string. Where
+   * UDP cannot reach them, URLs of their HTTP ports or of a proxy, such as `https://kvd.example.com`. If omitted, the client uses
+   * KVD_ENDPOINTS (or 127.0.0.1:7400), KVD_KEY_FILE and KVD_CA_FILE.
    */
   readonly endpoints?: string | readonly (Address | string)[];
 }
@@ -106,6 +109,8 @@ export interface CreatePrincipalOptions extends ChangeOptions {
   readonly prefix?: Bytes;
   /** 32 bytes derived from the secret. The cluster never sees the secret itself. */
   readonly verifier: Uint8Array;
+  /** Removes the principal after this many milliseconds. By default it never expires. */
+  readonly ttlMs?: number;
 }
 
 export interface PrincipalsOptions extends ReadOptions {

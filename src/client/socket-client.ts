@@ -1,12 +1,15 @@
+import { isUrl } from "../core/base/text/endpoint-text.ts";
 import { Endpoint } from "../core/transport/endpoint.ts";
 import type { Credentials } from "../core/transport/handshake/keyring.ts";
+import type { EndpointServices } from "../core/transport/service.ts";
 import { requireCipher } from "../system/io/ciphers.ts";
 import { readKeyFile, readKeyFileAgain } from "../system/io/key-file.ts";
-import { environmentVariable, openSystem } from "../system/io/open-system.ts";
+import { environmentVariable, openRelayed, openSystem, readCaFile } from "../system/io/open-system.ts";
 import { keysOf, parseToken, type Token } from "../system/io/principal-token.ts";
 import { withAccess } from "./arguments/access.ts";
 import { misuse, refuseSurplusArguments, validateOptions } from "./arguments/misuse.ts";
 import { CLIENT_NAMES } from "./arguments/option-names.ts";
+import type { ClientSystem } from "./calls/links.ts";
 import { Client } from "./client.ts";
 import { HeldLease } from "./locks/held-lease.ts";
 import { Leadership } from "./locks/leadership.ts";
@@ -43,14 +46,43 @@ export async function openWithAdvice(given: OpenOptions, keyAdvice?: string): Pr
   const credentials = credentialsOf(tokenOf(options));
   if (credentials !== undefined) requireCipher("aes-256-gcm");
   const { keyFile } = options;
-  const { probe, fragmentedPackets, ...system } = await openSystem();
-  return new Client(options, {
-    ...system,
-    openTransport: (options, deps) => new Endpoint(options, { ...deps, probe, fragmentedPackets }),
+  return connect(options, {
     credentials,
     keyAdvice,
     readCredentials: () => credentialsOf(keyFile === undefined ? undefined : readKeyFileAgain(keyFile)),
   });
+}
+
+/** Opens a UDP socket, or a relay if the endpoints are URLs, and a client that owns it. */
+export async function connect(
+  options: ClientOptions,
+  {
+    keyring,
+    ...access
+  }: Pick<ClientSystem, "credentials" | "keyAdvice" | "readCredentials"> & Pick<EndpointServices, "keyring">,
+): Promise<Client> {
+  const urls = options.endpoints.map(({ host }) => host).filter(isUrl);
+  const { limits, services, ...system } = await (urls.length > 0
+    ? openRelayed(urls, caIn(options.caFile))
+    : openSystem());
+  // The relay tries all URLs, so to the client they are one endpoint.
+  const endpoints = options.endpoints.slice(0, urls.length > 0 ? 1 : undefined);
+  return new Client(
+    { ...options, endpoints },
+    {
+      ...system,
+      ...access,
+      openTransport: (own, deps) => new Endpoint({ ...own, ...limits }, { ...deps, ...services, keyring }),
+    },
+  );
+}
+
+function caIn(file: string | undefined): string | undefined {
+  try {
+    return file === undefined ? undefined : readCaFile(file);
+  } catch (error) {
+    throw misuse(`cannot use the CA file ${file}: ${error instanceof Error ? error.message : error}`);
+  }
 }
 
 /** Throws `bad_request` for a malformed key or an unreadable key file. */

@@ -96,6 +96,11 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "src/system/io/disk-space.ts": { parts: [], outside: ["node:fs"] },
       "src/system/io/memory-usage.ts": { parts: [], outside: ["node:v8"] },
       "src/system/io/private-file.ts": { parts: [], outside: ["node:fs"] },
+      "src/system/io/open-system.ts": { parts: [], outside: ["node:fs"] },
+      "src/system/io/relay-network.ts": {
+        parts: ["transport"],
+        outside: ["ws", "node:http", "node:https", "node:tls"],
+      },
       "src/system/io/spent-buffers.ts": { parts: [], outside: ["node:v8"] },
       "src/system/io/system-timers.ts": { parts: [], outside: ["node:fs"] },
       "src/system/io/udp-network.ts": { parts: [], outside: ["node:events", "node:os"] },
@@ -389,8 +394,11 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "src/node/runtime/base/log.ts",
     ],
     outside: ["node:*"],
-    // These run in a process of their own, so the gateway knows nothing of Kubernetes.
-    exceptions: { "src/gateway/process/console/kube-": { parts: ["kube", "history", "backup"] } },
+    exceptions: {
+      // These run in a process of their own, so the gateway knows nothing of Kubernetes.
+      "src/gateway/process/console/kube-": { parts: ["kube", "history", "backup"] },
+      "src/gateway/process/relay/": { parts: ["transport"], outside: ["ws", "node:*"] },
+    },
   },
   diagnosis: {
     parts: [

@@ -59,7 +59,13 @@ const PUT: Names<PutOptions> = { ...WRITE, ...LIFETIME_NAMES };
 const INTERVAL: Names<IntervalOptions> = { prefix: true, start: true, end: true };
 const GRANT: Names<GrantOptions> = { ...CHANGE, ttlMs: true, leaseId: true, wideLeaseId: true };
 export const MODIFY_NAMES: Names<ModifyOptions> = { ...FENCED, previous: "flag", value: "flag", ttlMs: true };
-const CREATE: Names<CreatePrincipalOptions> = { ...CHANGE, role: true, prefix: true, verifier: true };
+const CREATE: Names<CreatePrincipalOptions> = {
+  ...CHANGE,
+  role: true,
+  prefix: true,
+  verifier: true,
+  ttlMs: true,
+};
 const COMPACT: Names<CompactOptions> = { ...CHANGE, force: "flag" };
 const ROTATE: Names<RotatePrincipalOptions> = { ...CHANGE, verifier: true, graceMs: "wait" };
 
@@ -167,6 +173,7 @@ export const CLIENT_NAMES: Names<ClientOptions> = {
   onlyUnsharded: "flag",
   key: true,
   keyFile: true,
+  caFile: true,
   timeoutMs: "timeout",
   repeatableMs: "timeout",
 };

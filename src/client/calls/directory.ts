@@ -3,7 +3,7 @@ import type { GroupId, Slot } from "../../core/base/ids.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { decodeShape } from "../../core/base/shape.ts";
-import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
+import { formatEndpoint, isUrl } from "../../core/base/text/endpoint-text.ts";
 import { EMPTY_MAP, groupOf } from "../../core/kv/shards/map.ts";
 import type { LinkId } from "../../core/transport/service.ts";
 import type { ShardView } from "../../core/wire/clients/shard-codec.ts";
@@ -19,6 +19,8 @@ const OPENING_TIMEOUT_MS = 150;
 const OVERLOADED_OPENING_MS = 2_000;
 
 const REFUSALS_MIN = 2;
+const WITHOUT_UDP =
+  "where UDP is blocked, the endpoint can be the URL of the HTTP port, as in https://HOST:7480";
 
 /** Times in ms on the client's monotonic clock. */
 export type NodePhase =
@@ -231,11 +233,13 @@ export class Directory {
     const known = asked.flatMap(({ endpoint, obstacle }) =>
       obstacle ? [`${endpoint} ${obstacle.text}`] : [],
     );
-    if (known.length > 0) return `: ${known.join("; ")}`;
+    const isUdp = this.seeds.every(({ address }) => !isUrl(address.host));
+    const advice = isUdp && refusal === undefined && this.members.length === 0 ? ` (${WITHOUT_UDP})` : "";
+    if (known.length > 0) return `: ${known.join("; ")}${advice}`;
     if (refusal !== undefined) return `: ${refusal}`;
     if (this.members.length > 0) return "";
-    const endpoints = asked.map(({ endpoint }) => endpoint).join(", ");
-    return ` from ${endpoints}: is kvd running there? The network must allow UDP packets of 1,200 bytes`;
+    const silent = ` from ${asked.map(({ endpoint }) => endpoint).join(", ")}: is kvd running there?`;
+    return isUdp ? `${silent} The network must allow UDP packets of 1,200 bytes${advice}` : silent;
   }
 
   /** Whether the node is a configured endpoint or a member. */

@@ -417,7 +417,10 @@ export class Dispatcher implements Calls, LinksHandler {
   }
 
   #timeOut(call: Call): void {
-    const reason = this.directory.silenceReason(call.options.target, this.links.lastRefusal);
+    const problem = this.#system.network.stream?.problem;
+    const reason = problem
+      ? `: ${problem}`
+      : this.directory.silenceReason(call.options.target, this.links.lastRefusal);
     this.#fail(call, timeUp(call, reason, call.phase.kind === "sent"));
   }
 

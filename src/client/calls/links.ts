@@ -2,7 +2,7 @@ import type { Bounds } from "../../core/base/bounds.ts";
 import { EMPTY_BYTES, equalBytes } from "../../core/base/bytes.ts";
 import { ELECTION_TIMEOUT_MS, MESSAGE_BYTES_MAX } from "../../core/base/limits.ts";
 import type { Address, Clock, Crypto, Lookup, Network, Random, Timers } from "../../core/base/seams.ts";
-import { isLoopback } from "../../core/base/text/endpoint-text.ts";
+import { isLoopback, isUrl } from "../../core/base/text/endpoint-text.ts";
 import type { ClusterTime } from "../../core/calls/cluster-time.ts";
 import { RTT_INITIAL_MS } from "../../core/transport/delivery/rtt.ts";
 import { type Silence, silenceText } from "../../core/transport/echo.ts";
@@ -82,8 +82,6 @@ export interface ClientSystem {
   readonly keyAdvice?: string | undefined;
   /** Reads the key again, after a node has refused it. Undefined if that fails. */
   readonly readCredentials?: (() => Credentials | undefined) | undefined;
-  /** The largest datagram this host can send unfragmented. Defaults to a size that is safe on every path. */
-  readonly unfragmentedBytes?: (to: Address) => number;
 }
 
 /** Receives the events of the links. */
@@ -149,7 +147,6 @@ export class Links implements LinkHandler {
         linksMax: LINKS_MAX,
         messageBytesMax: MESSAGE_BYTES_MAX,
         isSameHost: isLoopback,
-        unfragmentedBytes: system.unfragmentedBytes,
         idleTimeoutMs: IDLE_TIMEOUT_MS,
         stuckTimeoutMs: STUCK_TIMEOUT_MS,
       },
@@ -258,6 +255,7 @@ export class Links implements LinkHandler {
 
   /** Probes the links that have been quiet while an answer is due, and gives up on the silent ones. */
   watchSilence(nowMs: number): void {
+    const streamMs = this.#system.network.stream?.delayMs ?? 0;
     for (const node of this.#directory.nodes()) {
       if (node.phase.kind !== "up" || node.outstanding === 0) continue;
       const { link } = node.phase;
@@ -268,7 +266,7 @@ export class Links implements LinkHandler {
       const rttMs = stats?.rttMs || RTT_INITIAL_MS;
       // No other node can help before the members suspect the leader too, and a new link would add to its load.
       const leaderMs = node === this.#directory.leader ? ELECTION_TIMEOUT_MS : 0;
-      if (quietMs >= Math.max(silenceMs, leaderMs, 8 * rttMs)) {
+      if (quietMs >= Math.max(silenceMs, leaderMs, 8 * rttMs) + streamMs) {
         this.#giveUp(node, link);
       } else if (quietMs >= probeMs && nowMs - node.probedMs >= probeMs) {
         // The transport retransmits unacknowledged data.
@@ -550,10 +548,11 @@ export class Links implements LinkHandler {
 
   #learn(welcome: Welcome, node: KnownNode, nowMs: number): void {
     node.name = welcome.node;
-    this.#directory.members = welcome.members.map((hint) => ({
-      name: hint.name,
-      ...this.#directory.named(hint).address,
-    }));
+    this.#directory.members = welcome.members.map((hint) => {
+      const { address } = this.#directory.named(hint);
+      // A URL may lead to another member next time.
+      return isUrl(address.host) ? hint : { name: hint.name, ...address };
+    });
     const { leader } = welcome;
     // Without a leader, a restarted node can offer only its wall clock, which may be hours ahead of cluster time.
     if (leader !== undefined || !this.#time.isKnown)

@@ -29,6 +29,10 @@ export const CLIENT_BYTES = {
   etcdStream: 16 * KIB,
   /** Added to a stream. */
   etcdWatch: 1280,
+  /** Added to a connection: its UDP socket, a message that is arriving, and the backlog that it is assured of. */
+  relay: 128 * KIB,
+  /** Added to a datagram that waits for its client. */
+  relayedMessage: 512,
 };
 
 /** How far each kind of client state may exceed the shared limit. So streams cannot lock out connections, nor those requests. */

@@ -111,6 +111,8 @@ const RULES = {
   "bounded-ttl-start": CLUSTER_0_14,
   /** A range delete that follows a preview or a count refuses keys that were created since. */
   "guarded-range-deletes": CLUSTER_0_14,
+  /** A principal records who created it. */
+  "key-creators": CLUSTER_0_14,
 } as const satisfies Record<string, ClusterVersion>;
 
 export type Rule = keyof typeof RULES;

@@ -78,13 +78,16 @@ export interface Aead {
 }
 
 /**
- * A host and a port, 1..65,535. In datagrams the host is an IP address as text; users may also write a name.
+ * A host and a port, 1..65,535. In datagrams the host is an IP address as text; users may also write a name. A client's
+ * endpoint can also have the URL of a gateway as its host, and the port 0.
  */
 export interface Address {
   readonly host: string;
   readonly port: number;
   /** For a received datagram: the local IP address that it was sent to, if known. Replies are sent from that address. */
   readonly via?: string;
+  /** For a hello that a gateway has relayed: the IP address of the client. */
+  readonly client?: string;
 }
 
 /**
@@ -123,7 +126,16 @@ export interface Network {
   /** Size of the receive buffer that the system granted, in bytes of kernel memory. */
   readonly receiveBufferBytes: number;
   readonly local: Address;
+  /** Set if the datagrams travel over a stream. */
+  readonly stream?: StreamState;
   close(): void;
+}
+
+export interface StreamState {
+  /** How long the stream itself takes for a round trip now. A node that is silent for no longer may have answered at once. */
+  readonly delayMs: number;
+  /** Why no stream is open, if an attempt has failed. */
+  readonly problem: string | undefined;
 }
 
 /** A reliable, ordered message channel to another local process. */

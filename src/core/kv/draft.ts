@@ -123,6 +123,8 @@ export class Draft {
   readonly serial: number | undefined;
   /** The timestamp for changes, or 0 while timestamps and authors are not recorded. Only `resetTime` may lower it. */
   wallMs: number;
+  /** As in `DraftStart`. */
+  readonly leaderMs: number;
   /** The author of subsequent changes. */
   author: Author = ANONYMOUS;
   floor: number;
@@ -131,7 +133,6 @@ export class Draft {
   leaderLeaseMs: number;
   leaderPolicy: LeaderPolicy;
   readonly #authors: Authors;
-  readonly #leaderMs: number;
   #revision: number;
   #keyCount: number;
   #lastLeaseId: number;
@@ -154,7 +155,7 @@ export class Draft {
     this.timeMs = start.timeMs;
     this.ttlStartMs = start.ttlStartMs ?? start.timeMs;
     this.wallMs = start.wallMs;
-    this.#leaderMs = start.leaderMs ?? start.wallMs;
+    this.leaderMs = start.leaderMs ?? start.wallMs;
     this.#authors = start.authors;
     this.clusterVersion = start.clusterVersion ?? CLUSTER_0_2;
     this.serial = start.serial;
@@ -209,7 +210,7 @@ export class Draft {
   /** Compacts all history, so that timestamps can be reset to the leader's clock. */
   resetTime(): void {
     this.#compacted = this.#revision;
-    this.wallMs = Math.min(this.wallMs, this.#leaderMs);
+    this.wallMs = Math.min(this.wallMs, this.leaderMs);
   }
 
   /** The key rows and history rows that the slot produced. */
@@ -415,7 +416,7 @@ export class Draft {
     if ((isOrdinaryPut && expiry?.kind !== "ttl") || !hasRule(this.clusterVersion, "replaced-ttls"))
       return undefined;
     return expiry?.kind === "ttl"
-      ? Math.min(this.#leaderMs + this.#leftMs(expiry), NO_EXPIRY_MS)
+      ? Math.min(this.leaderMs + this.#leftMs(expiry), NO_EXPIRY_MS)
       : NO_EXPIRY_MS;
   }
 

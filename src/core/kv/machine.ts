@@ -14,6 +14,7 @@ import { SLOT_BYTES_MAX, SLOT_KEYS_MAX } from "../base/limits.ts";
 import type { Crypto } from "../base/seams.ts";
 import { decodeShape } from "../base/shape.ts";
 import type { Principal } from "./access/principal.ts";
+import { hasExpired } from "./access/principal.ts";
 import { Principals, type ReadonlyPrincipals } from "./access/principals.ts";
 import type { AuditNote } from "./audit/entry.ts";
 import { AuditTrail } from "./audit/trail.ts";
@@ -35,6 +36,7 @@ import { firstUnusedAt } from "./operations/advance-revision.ts";
 import { continueClearing } from "./operations/clear-range.ts";
 import { execute, makeWay } from "./operations/execute.ts";
 import { expireDue } from "./operations/expire.ts";
+import { expirePrincipals } from "./operations/principal.ts";
 import { type CommandOutcome, withoutLargeAnswer } from "./outcome.ts";
 import { type MustPause, NEVER, type Pausable, runToEnd } from "./pausable.ts";
 import { resultBytes } from "./result-memory.ts";
@@ -265,14 +267,15 @@ export class Machine {
     return this.#notes;
   }
 
-  /** The cluster time at which a key, lease or stored result is next due for removal; infinite if none is. */
+  /** The cluster time at which a key, lease, principal or stored result is next due for removal; infinite if none is. */
   get dueMs(): number {
     return this.#clearings.length > 0 ? this.#timeMs : this.expiryDueMs;
   }
 
   /** Like `dueMs`, but ignores unfinished range deletes. */
   get expiryDueMs(): number {
-    return Math.min(this.#executed.dueMs, this.#expiries.first?.atMs ?? Number.POSITIVE_INFINITY);
+    const keyMs = this.#expiries.first?.atMs ?? Number.POSITIVE_INFINITY;
+    return Math.min(this.#executed.dueMs, keyMs, this.#principals.firstExpiry.timeMs);
   }
 
   /** A state migrated from etcd has leases before cluster time starts. Their TTLs count from the first batch. */
@@ -320,6 +323,7 @@ export class Machine {
     };
     const draft = new Draft(this.#reader, start, batch.commands.length);
     // Expire first, so that no command in the slot sees an expired key.
+    expirePrincipals(draft);
     if (this.#expiries.first !== undefined) yield* expireDue(draft, SLOT_KEYS_MAX - keysChangedMax(batch));
     // Only empty batches run this step, so that it never delays a command in the same slot.
     if (batch.commands.length === 0) yield* continueClearing(draft);
@@ -362,7 +366,9 @@ export class Machine {
    */
   applyFast(slot: Slot, batch: FastBatch, overlay: Overlay): AppliedSlot | undefined {
     const expiryMs = this.#expiries.first?.atMs ?? Number.POSITIVE_INFINITY;
-    if (expiryMs <= Math.max(this.#timeMs, batch.stampMs) || this.#clearings.length > 0) return undefined;
+    const timeMs = Math.max(this.#timeMs, batch.stampMs);
+    if (expiryMs <= timeMs || this.#clearings.length > 0) return undefined;
+    if (hasExpired(this.#principals.firstExpiry, timeMs, batch.wallMs)) return undefined;
     if (
       !canSucceed(batch, this.ownedShards, this.#expiries) ||
       (this.#usesBindings() && batch.bindings === undefined)

@@ -9,6 +9,7 @@ import {
   putU32,
 } from "../base/layout.ts";
 import { newBytes } from "../base/new-bytes.ts";
+import { TEXT } from "../base/shape.ts";
 import { EXTENSION, extended, extensionOf, type Principal, ROLES } from "./access/principal.ts";
 import type { KeyRecord } from "./key-record.ts";
 import { joinLeaseId, LEASE_IDS, wideIdOf } from "./lease-id.ts";
@@ -101,16 +102,23 @@ export function decodeCount(body: Uint8Array): number {
 }
 
 /** Flags that indicate which optional fields a principal record contains. */
-const [HAS_FORMER, HAS_EXTENSION] = [1, 2];
+const [HAS_FORMER, HAS_EXTENSION, HAS_CREATOR, HAS_EXPIRY] = [1, 2, 4, 8];
 
 /** Encodes a principal record. The role is stored as its index in ROLES. */
 export function encodePrincipal(principal: Principal): Uint8Array {
-  const { role, prefix, verifier, former, serial } = principal;
+  const { role, prefix, verifier, former, serial, creator, expires } = principal;
   const extension = extensionOf(principal);
   const writer = new FieldWriter().u8(ROLES.indexOf(role)).bytes(prefix).bytes(verifier);
-  writer.u8((former ? HAS_FORMER : 0) | (extension ? HAS_EXTENSION : 0));
+  writer.u8(
+    (former ? HAS_FORMER : 0) |
+      (extension ? HAS_EXTENSION : 0) |
+      (creator ? HAS_CREATOR : 0) |
+      (expires ? HAS_EXPIRY : 0),
+  );
   if (former !== undefined) writer.bytes(former.verifier).double(former.untilMs);
   if (extension !== undefined) EXTENSION.write(writer, extension);
+  if (creator) TEXT.write(writer, creator);
+  if (expires !== undefined) writer.double(expires.timeMs).double(expires.wallMs);
   if (serial !== undefined) writer.double(serial);
   return writer.finish();
 }
@@ -124,7 +132,11 @@ export function decodePrincipal(body: Uint8Array): Principal {
   const former =
     parts & HAS_FORMER ? { verifier: copyBytes(reader.bytes()), untilMs: reader.double() } : undefined;
   const extension = parts & HAS_EXTENSION ? EXTENSION.read(reader) : {};
-  const principal = { role, prefix, verifier, former, ...(!reader.isAtEnd && { serial: reader.double() }) };
+  const optional = {
+    ...((parts & HAS_CREATOR) !== 0 && { creator: TEXT.read(reader) }),
+    ...((parts & HAS_EXPIRY) !== 0 && { expires: { timeMs: reader.double(), wallMs: reader.double() } }),
+    ...(!reader.isAtEnd && { serial: reader.double() }),
+  };
   reader.finish();
-  return extended(principal, extension);
+  return extended({ role, prefix, verifier, former, ...optional }, extension);
 }

@@ -8,6 +8,7 @@ import { EXTENSION, extensionOf, ROLES } from "./access/principal.ts";
 import { CLEARINGS } from "./clearings.ts";
 import type { ChangeRecord } from "./history/change-record.ts";
 import type { FastChange } from "./history/fast-puts.ts";
+import { textBytes } from "./key-text.ts";
 import { type MustPause, NEVER, type Pausable, runToEnd } from "./pausable.ts";
 import type { ExecutedRecord, Row, SlotEffects, StoredOutcome } from "./slot-effects.ts";
 import type { Expiry, Lease, MachineMeta } from "./state.ts";
@@ -177,13 +178,15 @@ export class StateHash {
 
   #principal(principal: Principal | undefined): void {
     if (principal === undefined) return this.#word(0);
-    const { role, prefix, verifier, former, serial } = principal;
+    const { role, prefix, verifier, former, serial, creator, expires } = principal;
     this.#word(1 + ROLES.indexOf(role));
     this.#bytes(prefix);
     this.#bytes(verifier);
     if (serial !== undefined) this.#double(serial);
     const extension = extensionOf(principal);
     if (extension !== undefined) this.#bytes(encodeShape(EXTENSION, extension));
+    if (creator !== undefined) this.#bytes(textBytes(creator));
+    if (expires !== undefined) for (const ms of [expires.timeMs, expires.wallMs]) this.#double(ms);
     if (former === undefined) return this.#word(0);
     this.#bytes(former.verifier);
     this.#double(former.untilMs);

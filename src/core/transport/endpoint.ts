@@ -22,6 +22,7 @@ import { readU32 } from "./packets/octets.ts";
 import {
   DATAGRAM_BYTES_MAX,
   DATAGRAM_BYTES_SAFE,
+  isDataPacket,
   MAGIC_BITS,
   numberOf,
   PACKET_BYTES_MIN,
@@ -186,7 +187,11 @@ export class Endpoint implements TransportService {
   receive(datagram: Uint8Array, from: Address, nowMs: number): void {
     this.#reportEndings();
     this.#noteStall(nowMs);
-    for (const packet of packetsIn(datagram, this.#services.crypto)) this.#onPacket(packet, from, nowMs);
+    // A gateway checks only the first packet of a datagram that it relays, so no hello may hide behind that.
+    for (const packet of packetsIn(datagram, this.#services.crypto))
+      if (packet[PACKET_OFFSET.type] === datagram[PACKET_OFFSET.type] || isDataPacket(packet))
+        this.#onPacket(packet, from, nowMs);
+      else this.#drops.count("joined_to_other_type");
   }
 
   #onPacket(datagram: Uint8Array, from: Address, nowMs: number): void {
@@ -374,7 +379,7 @@ export class Endpoint implements TransportService {
     }
     this.#reception.remember(halfOpen);
     const link = this.#addLink({ id: this.#newLinkId(), connection, isReserved }, halfOpen.peer, nowMs);
-    this.#services.handler.onUp(link.id, halfOpen.hello, from, false);
+    this.#services.handler.onUp(link.id, halfOpen.hello, halfOpen.peer.address, false);
     // The handler may have closed it at once.
     return this.#byConnection.get(connection);
   }

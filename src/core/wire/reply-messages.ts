@@ -91,6 +91,10 @@ export interface PrincipalItem {
   readonly roles?: readonly string[];
   /** An opaque tag that changes with the password. */
   readonly passwordTag?: string;
+  /** When it expires, in Unix milliseconds, if it does. */
+  readonly expiresMs?: number;
+  /** The principal that created it. Unknown before 0.14.0, and in an unencrypted cluster. */
+  readonly creator?: string;
 }
 
 export type ReplyBody =

@@ -44,7 +44,7 @@ import type { HealthOptions } from "./monitoring/health-routes.ts";
 import { HttpMetrics } from "./monitoring/http-metrics.ts";
 import { RequestGate } from "./request-gate.ts";
 import { allowedMethods, allRoutes, methodsOf } from "./routes.ts";
-import { boundedServer, type ServerOptions } from "./server.ts";
+import { boundedServer, type Relay, type ServerOptions } from "./server.ts";
 
 /** Larger than Node's request header limit, so that the router imposes no limit of its own. */
 const PATH_CHARACTERS_MAX = 65_536;
@@ -69,6 +69,7 @@ export interface GatewayServices {
   readonly processMetrics: () => Promise<readonly Metric[]>;
   /** If omitted, the console is disabled. */
   readonly consoleSource?: ConsoleSource;
+  readonly relay?: Relay;
   readonly onRefused: OnRefused;
   /** Called for unexpected internal errors. */
   readonly onFault: (error: unknown) => void;
@@ -88,13 +89,14 @@ export class HttpServer {
     this.#gate = new RequestGate(services);
     // Every open request listens to this signal. Node would warn of a leak above ten listeners.
     setMaxListeners(0, this.#stopping.signal);
-    const { consoleSource, readAsset } = services;
+    const { consoleSource, readAsset, relay } = services;
     const metrics = new HttpMetrics();
     const processMetrics = async () =>
       (await exposition(await services.processMetrics())) + (await metrics.text());
     const routes = [
       ...allRoutes({ ...options, processMetrics }),
       ...docsRoutes(options, readAsset),
+      ...(relay === undefined ? [] : [relay.route]),
       ...(consoleSource === undefined ? [] : consoleRoutes(options, consoleSource, readAsset)),
     ];
     this.#app = fastify({
@@ -175,6 +177,7 @@ export class HttpServer {
    */
   async close(): Promise<void> {
     this.#stopping.abort();
+    this.#services.relay?.close();
     const cut = this.#services.timers.after(STOP_MS, () => this.#app.server.closeAllConnections());
     await this.#app.close();
     cut.cancel();

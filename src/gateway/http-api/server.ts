@@ -1,4 +1,4 @@
-import type { RequestListener, Server } from "node:http";
+import type { IncomingMessage, RequestListener, Server } from "node:http";
 import { createServer } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { Socket } from "node:net";
@@ -6,6 +6,7 @@ import { CLIENT_BYTES } from "../../core/admission/gateway-memory.ts";
 import type { Intake } from "../../core/admission/intake.ts";
 import type { Timers } from "../../core/base/seams.ts";
 import { type TlsPair, Trust } from "../../system/certificates/trust.ts";
+import type { Route } from "./http/route.ts";
 
 /**
  * The timeout for request headers, measured from the start of the connection or its last response. It also applies to
@@ -25,9 +26,19 @@ export interface ServerOptions {
   readonly tls: TlsPair | undefined;
 }
 
+/** Takes over the connections that ask for its WebSocket. */
+export interface Relay {
+  /** Answers the requests that `accepts` has not taken. */
+  readonly route: Route;
+  accepts(request: IncomingMessage): boolean;
+  serve(server: Server): void;
+  close(): void;
+}
+
 interface Pacing {
   readonly timers: Timers;
   readonly intake: Intake;
+  readonly relay?: Relay;
 }
 
 /** A server that is protected against slow clients: each phase of a request has a timeout. */
@@ -43,12 +54,15 @@ export function boundedServer(
     connectionsCheckingInterval: CHECK_MS,
     // `refuseHead` checks this and gives a more specific error.
     requireHostHeader: false,
+    // Any other upgrade, such as to HTTP/2, is served as an ordinary request.
+    shouldUpgradeCallback: (request: IncomingMessage) => pacing.relay?.accepts(request) === true,
   };
   const server =
     tls === undefined
       ? createServer(limits, onRequest)
       : createTlsServer({ ...limits, ...new Trust(tls).serverOptions, handshakeTimeout: HEAD_MS }, onRequest);
   server.maxConnections = connectionsMax;
+  pacing.relay?.serve(server);
   if (tls !== undefined) paceHandshakes(server, pacing);
   countConnections(server, CLIENT_BYTES.httpConnection + (tls ? CLIENT_BYTES.tls : 0), pacing.intake);
   return server;

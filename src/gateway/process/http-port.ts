@@ -9,6 +9,7 @@ import { HttpServer, urlOf } from "../http-api/http-server.ts";
 import { ConsoleService } from "./console/console-service.ts";
 import { bindFailure, type GatewayContext, type Port } from "./port.ts";
 import { processMetrics } from "./process-metrics.ts";
+import { DatagramRelay } from "./relay/datagram-relay.ts";
 
 /** scripts/bundle-page.mjs writes the pages' files here. The path starts at this program's bundle, build/programs/cli. */
 const ASSETS = new URL("../", import.meta.url);
@@ -25,6 +26,7 @@ export async function openHttp(
     { ...setup, client, members: () => context.node.view?.members ?? [], sample: () => ask("status") },
     context.timers,
   );
+  const openHost = config.auth === "off" ? config.listen.host : undefined;
   const gateway = new HttpServer(
     {
       version: VERSION,
@@ -33,12 +35,13 @@ export async function openHttp(
       connectionsMax: context.shares.http,
       tls,
       certificateFlaw: tls && context.certificateFlaw,
-      openHost: config.auth === "off" ? config.listen.host : undefined,
+      openHost,
     },
     {
       ...context,
       authenticate: config.auth === "off" ? withoutToken : byToken(context),
       consoleSource,
+      relay: new DatagramRelay({ address, openHost, isEncrypted: setup.key !== undefined }, context),
       readAsset,
       processMetrics: async () => processMetrics(await ask("process")),
     },

@@ -44,6 +44,8 @@ export interface EtcdApiMember {
   readonly name: string;
   /** Its UDP address, `HOST:PORT`. */
   readonly endpoint: string;
+  /** The same with an IP address. Undefined while its host name has not been resolved. */
+  readonly resolved: Address | undefined;
   readonly isLearner: boolean;
   /** The URL of its etcd listener. Undefined if it has none, or has never been up. */
   readonly url: string | undefined;
@@ -61,6 +63,8 @@ export interface NodeView {
   readonly principals: readonly StoredPrincipal[] | undefined;
   /** The keys for the etcd listener's login tokens, active key first. */
   readonly loginKeys: readonly Uint8Array[];
+  /** Authenticates the hellos that the gateway relays. */
+  readonly relayKey: Uint8Array;
   readonly principalsAgeMs: number | undefined;
 }
 

@@ -9,8 +9,10 @@ import { ProgramError } from "../../core/base/program-error.ts";
 import type { Timer, Timers } from "../../core/base/seams.ts";
 import { formatEndpoint, isLoopback } from "../../core/base/text/endpoint-text.ts";
 import { VERSION } from "../../core/base/version.ts";
+import { relayKeyOf } from "../../core/transport/handshake/relayed-hello.ts";
 import { APIS, type ListenerReport } from "../../core/wire/health-messages.ts";
 import { SocketStream } from "../../system/io/socket-stream.ts";
+import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import type { Log } from "../runtime/base/log.ts";
 import type { KvdNode } from "../runtime/node.ts";
 import {
@@ -294,13 +296,15 @@ function viewOf(node: KvdNode, life: Life): Answers["view"] {
   life.news = node.news();
   return {
     status: node.status(),
-    members: members.map(({ id, name, address, role, doorUrl: etcdUrl }) => {
-      return { id, name, endpoint: formatEndpoint(address), isLearner: role !== "voter", url: etcdUrl };
+    members: members.map(({ id, name, address, role, doorUrl: url, ip }) => {
+      const resolved = ip === undefined ? undefined : { host: ip, port: address.port };
+      return { id, name, endpoint: formatEndpoint(address), resolved, isLearner: role !== "voter", url };
     }),
     isFull,
     isLeftBehind,
     principals: isKnown ? undefined : principals.rows(),
     loginKeys: loginKeysOf(clusterKeys),
+    relayKey: relayKeyOf(clusterKeys?.[0], new SystemCrypto()),
     principalsAgeMs: node.principals().ageMs,
   };
 }

@@ -82,7 +82,7 @@ export class KvdNode {
     };
 
     const principalsCopy = new PrincipalsCopy(deps.principalsFile, clock, state);
-    const principals = new KnownPrincipals(keys?.founder, home, principalsCopy);
+    const principals = new KnownPrincipals(keys?.founder, home, principalsCopy, clock);
     const keyring = keys && new NodeKeyring(keys, deps, roster, principals);
     const transport = this.#openTransport(deps, keyring, options.electionTimeoutMs);
     const base = {
@@ -252,16 +252,23 @@ export class KvdNode {
 
   /** Extra status for the etcd listener. `isFull` means that writes would be rejected for lack of space. */
   forEtcdApi(): {
-    readonly members: readonly (Member & { readonly doorUrl: string | undefined })[];
+    readonly members: readonly (Member & {
+      readonly doorUrl: string | undefined;
+      readonly ip: string | undefined;
+    })[];
     readonly principals: Pick<Principals, "rows" | "changes">;
     readonly clusterKeys: readonly Uint8Array[] | undefined;
     readonly isFull: boolean;
     readonly isLeftBehind: boolean;
   } {
     const { roster } = this.#context;
-    const { disks } = this.#members;
+    const { disks, peers } = this.#members;
     return {
-      members: roster.members.map((member) => ({ ...member, doorUrl: disks.etcdUrlOf(member.id) })),
+      members: roster.members.map((one) => ({
+        ...one,
+        doorUrl: disks.etcdUrlOf(one.id),
+        ip: peers.ipOf(one),
+      })),
       principals: this.#groups.home.state.machine.principals,
       clusterKeys: this.#context.keyring?.clusterKeys,
       isLeftBehind: this.#isLeftBehind(),
@@ -301,7 +308,7 @@ export class KvdNode {
       connectTo: network.connectTo?.bind(network),
       keyring,
       handler: {
-        judge: (hello, _from, remote) => this.#members.handshakes.judge(hello, remote),
+        judge: (hello, from, remote) => this.#members.handshakes.judge(hello, from, remote),
         onUp: (link, body, from, initiator) => {
           this.#context.sources.onUp(link, from);
           this.#loop.wake();

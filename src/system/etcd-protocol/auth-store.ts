@@ -96,11 +96,13 @@ export function rowsOfAuthStore(
 
 /**
  * etcd's users have permissions only through roles, so a principal's own permissions become the role `kvd:ID`. A key-only
- * principal is omitted, because etcd would accept any certificate with its name.
+ * principal is omitted, because etcd would accept any certificate with its name. So is one that expires, which no etcd user does.
  */
 export function authStoreOf(rows: Iterable<StoredPrincipal>): AuthStore {
   const table = new Principals(rows);
-  const moved = table.entries().filter(([, one]) => !isKeyOnly(one) || one.passwordHash !== undefined);
+  const moved = table
+    .entries()
+    .filter(([, one]) => one.expires === undefined && (!isKeyOnly(one) || one.passwordHash !== undefined));
   const users = moved.map(([id, principal]) => {
     const roles = [...rolesOf(principal)];
     const own = isUnrestricted(principal) ? [] : ownGrants(principal);

@@ -16,6 +16,7 @@ import { MEMBERSHIP_MUTANTS } from "./membership-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { OVERLOAD_MUTANTS } from "./overload-mutants.ts";
 import { QUORUM_MUTANTS } from "./quorum-mutants.ts";
+import { RELAY_MUTANTS } from "./relay-mutants.ts";
 import { REPLAY_MUTANTS } from "./replay-mutants.ts";
 import { SERVICE_MUTANTS } from "./service-mutants.ts";
 import { SHARD_MUTANTS } from "./shard-mutants.ts";
@@ -44,6 +45,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...HTTP_MUTANTS,
   ...ETCD_API_MUTANTS,
   ...CREDENTIAL_MUTANTS,
+  ...RELAY_MUTANTS,
   ...LIST_MUTANTS,
   ...LOCK_MUTANTS,
   ...LINK_MUTANTS,

@@ -11,6 +11,23 @@ const CONTRACT: Record<string, Record<string, readonly string[]>> = {
     "alter it": ["tag-not-checked"],
     "replay it": ["replay-taken", "ephemeral-key-reused", "replayed-hello-recorded"],
   },
+  "a client that a gateway [relays](docs/guides/remote-access.md)": {
+    "send to anything but a member": ["relay-takes-any-id"],
+    "act as a member or as a process on its host": [
+      "relayed-client-is-member",
+      "hello-hides-behind-data",
+      "relayed-client-is-local",
+    ],
+    "claim another address": ["relay-passes-wrapped-hellos"],
+    "exceed the gateway's memory": ["relay-ignores-memory"],
+  },
+  "a proxy that ends TLS for such a client": {
+    "read or alter its requests": ["traffic-not-encrypted", "tag-not-checked"],
+    "obtain its key": ["traffic-not-encrypted"],
+  },
+  "a web page": {
+    "use the relay through a visitor's browser, even of an unencrypted cluster": ["relay-admits-pages"],
+  },
   "a principal": {
     "exceed its permissions": ["right-not-checked", "prefix-not-checked"],
     "take the connections that members and admins need": [
@@ -28,6 +45,7 @@ const CONTRACT: Record<string, Record<string, readonly string[]>> = {
     ],
     "change a node's keys, certificate or log, or the membership": ["operator-unconfirmed"],
   },
+  "the holder of an expired key": { "use it, even after a restore": ["expiry-ignores-wall-clock"] },
   "a removed node": {
     "fetch later writes": ["cluster-key-grants-access", "announcement-ignored"],
     "feed data to a node that knows of the removal, under any identity": ["stranger-needs-no-approval"],

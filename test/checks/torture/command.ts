@@ -1,12 +1,13 @@
 import { writeFileSync } from "node:fs";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
+import { Balancer } from "../../framework/clusters/balancer.ts";
 import { onPackagedCluster, PLAIN_USAGE } from "../../framework/clusters/packaged-cluster.ts";
 import { FLAG, numeric, runCheck, TEXT, whole } from "../../framework/long-check.ts";
 import type { TortureSummary } from "./torture.ts";
 import { Torture } from "./torture.ts";
 
 const USAGE = `npm run check -- torture [--rounds N] [--seed S] [-n 3|5] [--clients C] [--store-clients S] [--keep]
-                         [--door-clients D] [--shards] [--history FILE]
+                         [--door-clients D] [--shards] [--relay] [--history FILE]
 
 Kills and pauses nodes of a real cluster under load, round after round, and checks every answer that the
 clients got: no acknowledged write lost, no read older than an acknowledged write, nothing executed twice,
@@ -15,6 +16,7 @@ is, on keys that they share; D use the etcd API. The seed decides keys, requests
 
 --shards moves the keys between groups every four seconds, and aims at the leaders of those groups, too.
 It has no clients of the etcd listeners, which refuse sharded keys.
+--relay connects the C and S clients over WebSockets, through a balancer that restarts every few seconds.
 --history writes the requests of the C and D clients as lines of JSON, for another checker.
 
 ${PLAIN_USAGE}`;
@@ -40,6 +42,24 @@ function printSummary(summary: TortureSummary, seed: number): void {
     );
 }
 
+async function restartingBalancer(urls: readonly string[]) {
+  const balancer = await new Balancer(urls).start();
+  let isDown = false;
+  let ticks = 0;
+  // It is down for one tick in twelve.
+  const timer = setInterval(() => {
+    if (isDown) void balancer.start();
+    isDown = ++ticks % 12 === 0;
+    if (isDown) balancer.stop();
+  }, 300);
+  const stop = (): void => {
+    clearInterval(timer);
+    balancer.stop();
+    console.log(`the balancer has had ${balancer.connections} connections`);
+  };
+  return { url: balancer.url, [Symbol.dispose]: stop };
+}
+
 const options = {
   plain: FLAG,
   rounds: whole(10),
@@ -50,6 +70,7 @@ const options = {
   "door-clients": whole(6, 0),
   keep: FLAG,
   shards: FLAG,
+  relay: FLAG,
   history: TEXT,
 };
 await runCheck({ usage: USAGE, options }, (settings) => {
@@ -68,7 +89,9 @@ await runCheck({ usage: USAGE, options }, (settings) => {
   return onPackagedCluster({ name: "torture", nodes, keep, plain }, async (cluster, directory) => {
     console.log(`seed ${seed}, ${nodes} nodes in ${directory}, ${clients} clients`);
     const random = new SeededRandom(seed);
-    const plan = { rounds, clients, storeClients, etcdClients, thinkMsMax: 40, isSharded };
+    using balancer = settings.relay ? await restartingBalancer(cluster.urls()) : undefined;
+    const access = balancer && { ...cluster.access, endpoints: [balancer.url] };
+    const plan = { access, rounds, clients, storeClients, etcdClients, thinkMsMax: 40, isSharded };
     const run = new Torture(cluster, plan, { random, report: (line) => console.log(line) });
     const summary = await run.run();
     printSummary(summary, seed);

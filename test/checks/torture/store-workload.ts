@@ -62,8 +62,8 @@ export class StoreWorkload {
   }
 
   static async open(options: StoreOptions, random: SeededRandom): Promise<StoreWorkload> {
-    const { cluster, clients } = options;
-    const opened = await Promise.all(Array.from({ length: clients }, () => openClient(cluster.access)));
+    const { cluster, clients, access = cluster.access } = options;
+    const opened = await Promise.all(Array.from({ length: clients }, () => openClient(access)));
     return new StoreWorkload(opened, options, random);
   }
 

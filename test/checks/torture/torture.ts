@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "../../../src/client/client.ts";
-import { openClient } from "../../../src/client/open.ts";
+import { type OpenOptions, openClient } from "../../../src/client/open.ts";
 import type { Slot } from "../../../src/core/base/ids.ts";
 import type { Address } from "../../../src/core/base/seams.ts";
 import type { NodeStatus } from "../../../src/core/wire/status-messages.ts";
@@ -38,6 +38,8 @@ const POLL_MS = 10;
 const WATCH_MS = 50;
 
 export interface TortureOptions {
+  /** How the clients connect; by default over UDP. */
+  readonly access?: OpenOptions | undefined;
   readonly rounds: number;
   /** Clients with keys of their own, which they put, delete and get. */
   readonly clients: number;
@@ -103,15 +105,15 @@ export class Torture {
 
   async run(): Promise<TortureSummary> {
     const cluster = this.#cluster;
-    const { clients, storeClients, thinkMsMax, etcdClients = 0, isSharded = false } = this.#options;
+    const { access, clients, storeClients, thinkMsMax, etcdClients = 0, isSharded = false } = this.#options;
     const urls = etcdClients > 0 ? cluster.etcdUrls() : [];
     const workload = await Workload.open(
-      { cluster, clients, etcdClients, thinkMsMax },
+      { cluster, access, clients, etcdClients, thinkMsMax },
       this.history,
       this.#random.fork(),
     );
     const store = await StoreWorkload.open(
-      { cluster, clients: storeClients, thinkMsMax, isSharded },
+      { cluster, access, clients: storeClients, thinkMsMax, isSharded },
       this.#random.fork(),
     );
     this.#store = store;

@@ -1,5 +1,5 @@
 import type { Client } from "../../../src/client/client.ts";
-import { openClient } from "../../../src/client/open.ts";
+import { type OpenOptions, openClient } from "../../../src/client/open.ts";
 import type { History } from "../../../src/lab/oracles/history/history.ts";
 import { KeyRing } from "../../../src/lab/workload/key-ring.ts";
 import type { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
@@ -10,6 +10,8 @@ import { EtcdWorker } from "./etcd-worker.ts";
 import { Worker } from "./worker.ts";
 
 export interface WorkloadOptions {
+  /** How the clients connect; by default over UDP. */
+  readonly access?: OpenOptions | undefined;
   readonly cluster: DevCluster;
   readonly clients: number;
   /** Further clients, which use the etcd listeners. */
@@ -43,7 +45,7 @@ export class Workload {
     const names = Array.from({ length: options.clients }, (_, index) => `c${index + 1}`);
     const etcdNames = Array.from({ length: options.etcdClients ?? 0 }, (_, index) => `d${index + 1}`);
     const keys = new KeyRing([...names, ...etcdNames]);
-    const clients = await Promise.all(names.map(() => openClient(cluster.access)));
+    const clients = await Promise.all(names.map(() => openClient(options.access ?? cluster.access)));
     const callers = await Promise.all(
       cluster.addresses().map((endpoint) => NodeCaller.open(endpoint, cluster.keyFile)),
     );

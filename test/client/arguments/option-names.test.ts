@@ -132,7 +132,7 @@ function nothings(client: Unchecked): Calls {
 function endpoints(client: Unchecked): Calls {
   const open = (...given: readonly unknown[]) => openClient({ endpoints: given } as never);
   const form = /an endpoint is \{ host, port \}/;
-  const typed = /is not HOST or HOST:PORT/;
+  const typed = /is not HOST, HOST:PORT or http/;
   return [
     [() => open(), /at least one endpoint is required/],
     [() => openClient({ endpoints: 7400 } as never), /endpoints must be an array; got 7400/],

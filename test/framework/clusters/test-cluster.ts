@@ -7,6 +7,7 @@ import type { Client } from "../../../src/client/client.ts";
 import { openClient } from "../../../src/client/open.ts";
 import type { ClientOptions } from "../../../src/client/options.ts";
 import { assert } from "../../../src/core/base/assert.ts";
+import { formatEndpoint } from "../../../src/core/base/text/endpoint-text.ts";
 import {
   DevCluster,
   type DevOptions,
@@ -24,6 +25,9 @@ export interface ClusterOptions extends DevOptions, Pick<NewCluster, "advertised
   /** HTTP costs a gateway process for each node. */
   readonly hasHttp?: boolean;
 }
+
+/** While `isRelayed`, new clusters have HTTP, and their clients and commands connect through it (`e2e/over-http.test.ts`). */
+export const transport = { isRelayed: false };
 
 /** Real nodes. Its commands run in this process, and like its clients they act as the admin. */
 export class TestCluster extends DevCluster {
@@ -49,6 +53,11 @@ export class TestCluster extends DevCluster {
     return client;
   }
 
+  override get access(): DevCluster["access"] {
+    if (!transport.isRelayed) return super.access;
+    return { ...super.access, endpoints: this.urls().map((host) => ({ host, port: 0 })) };
+  }
+
   override urls(): readonly string[] {
     assert(!super.urls().includes("http://off"), "the cluster was started with hasHttp");
     return super.urls();
@@ -60,7 +69,7 @@ export class TestCluster extends DevCluster {
 
   #environment(): Record<string, string> {
     const key = this.keyFile === undefined ? {} : { KVD_KEY_FILE: this.keyFile };
-    return { KVD_ENDPOINTS: this.endpoints().join(), KVD_TIMEOUT: "60s", ...key };
+    return { KVD_ENDPOINTS: this.access.endpoints.map(formatEndpoint).join(), KVD_TIMEOUT: "60s", ...key };
   }
 
   #wordsOf(line: string): readonly string[] {
@@ -79,7 +88,8 @@ export async function startCluster(scope: Scope, options: ClusterOptions = {}): 
 export async function createCluster(scope: Scope, options: ClusterOptions = {}): Promise<TestCluster> {
   const { dir = join(tempDirectory(scope), "nodes"), nodes = 3, hasHttp = false } = options;
   if (!DevCluster.exists(dir)) await DevCluster.create({ ...options, dir, names: numberedNames(nodes), run });
-  if (!hasHttp) writeState(dir, readState(dir)?.map((entry) => ({ ...entry, http: "off" })) ?? []);
+  if (!(hasHttp || transport.isRelayed))
+    writeState(dir, readState(dir)?.map((entry) => ({ ...entry, http: "off" })) ?? []);
   // The directory also lists the nodes that a command or another object has started.
   scope.teardown(() => DevCluster.open({ dir }).down());
   return new TestCluster(scope, dir, options.startArguments);

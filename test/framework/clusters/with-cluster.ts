@@ -13,10 +13,13 @@ export function withDirectory(use: (directory: string) => Promise<void>): Promis
 
 /** A client of the cluster, closed afterwards. */
 export async function withClient(
-  cluster: Pick<DevCluster, "addresses">,
+  cluster: Pick<DevCluster, "addresses"> & Partial<Pick<DevCluster, "access">>,
   use: (client: Client) => Promise<void>,
 ): Promise<void> {
-  const client = await openClient({ endpoints: cluster.addresses(), ...PATIENT });
+  const client = await openClient({
+    endpoints: cluster.access?.endpoints ?? cluster.addresses(),
+    ...PATIENT,
+  });
   try {
     await use(client);
   } finally {

@@ -1,13 +1,13 @@
 import { join } from "node:path";
-import { Client } from "../../../client/client.ts";
+import type { Client } from "../../../client/client.ts";
+import { connect } from "../../../client/socket-client.ts";
 import { hasCode } from "../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
+import { isUrl } from "../../../core/base/text/endpoint-text.ts";
 import { keyTagOf } from "../../../core/kv/access/certified.ts";
-import { Endpoint } from "../../../core/transport/endpoint.ts";
 import type { PrincipalItem } from "../../../core/wire/reply-messages.ts";
 import { readNodeKeys } from "../../../node/settings/directory-security.ts";
 import { SECRETS_FILE } from "../../../node/storage/format/schema.ts";
-import { openSystem } from "../../../system/io/open-system.ts";
 import { type Token, verifierOf } from "../../../system/io/principal-token.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
@@ -19,19 +19,15 @@ export async function withAdmin<T>(run: Run, use: (client: Client) => Promise<T>
   if (directory === undefined) return withClient(run, use);
   const { pairs, clusterKeys } = readNodeKeys(join(directory, SECRETS_FILE));
   const endpoints = (await endpointsOf(run)).slice(0, (await accessOf(run)).local && 1);
-  if (endpoints.length > 1)
-    throw usageError("--data-dir requires -E with only the address of the directory's node");
+  if (endpoints.length > 1 || endpoints.some(({ host }) => isUrl(host)))
+    throw usageError("--data-dir requires -E with only the UDP address of the directory's node");
   let refusal: unknown;
   // The file also contains older key pairs, and only the node knows which one is active.
   for (const pair of [...pairs].reverse()) {
     const keyring = { pairs: [pair], clusterKeys, principalKeys: () => [] };
-    const client = new Client(
+    const client = await connect(
       { endpoints, onlyEndpoints: true, timeoutMs: timeoutOf(run) },
-      {
-        ...(await openSystem()),
-        openTransport: (options, deps) => new Endpoint(options, { ...deps, keyring }),
-        credentials: { kind: "node", key: pair.publicKey },
-      },
+      { keyring, credentials: { kind: "node", key: pair.publicKey } },
     );
     try {
       return await use(client);

@@ -20,6 +20,7 @@ import { waitingFile, waitingToken } from "./token-file.ts";
 interface WantedKey extends OwnRights {
   readonly id: string;
   readonly hasPassword: boolean;
+  readonly expires: boolean;
 }
 
 /**
@@ -90,6 +91,10 @@ function refuseOtherRights(run: Run, wanted: WantedKey, found: PrincipalItem): v
   )
     throw differs(
       `${id} exists with different permissions or a different password: see kvadm key ls, and change it with kvadm key update`,
+    );
+  if (wanted.expires !== (found.expiresMs !== undefined))
+    throw differs(
+      `${id} exists, but ${wanted.expires ? "never expires" : "expires"}: revoke it, and create it again`,
     );
   if (run.args.has("format") && found.format === 1)
     throw differs(`the key of ${id} has format 1: kvadm key rotate ${id} replaces it`);

@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { usageError } from "../../../core/base/program-error.ts";
-import { parseEndpoint } from "../../../core/base/text/endpoint-text.ts";
+import { parseEndpoint, parseUrl } from "../../../core/base/text/endpoint-text.ts";
 import { nearestName } from "../../../core/base/text/nearest.ts";
 import { readKeyFile } from "../../../system/io/key-file.ts";
 import { formatToken } from "../../../system/io/principal-token.ts";
@@ -17,6 +17,7 @@ export const NO_CONTEXT = "(none)";
 const VARIABLES: Readonly<Record<string, readonly string[]>> = {
   ENDPOINTS: ["CONTEXT"],
   KEY_FILE: ["CONTEXT"],
+  CA_FILE: ["CONTEXT"],
   CONTEXT: ["ENDPOINTS"],
   OUTPUT: [],
   TIMEOUT: [],
@@ -30,6 +31,7 @@ type Sourced = readonly [origin: string, value: string];
 interface ClusterAccess {
   readonly endpoints: Sourced | undefined;
   readonly keyFile: Sourced | undefined;
+  readonly caFile: Sourced | undefined;
   readonly context: Context | undefined;
   /** The local node, if it is the target because no cluster was specified. */
   readonly local?: LocalNode;
@@ -50,13 +52,14 @@ export async function accessOf(run: Run): Promise<ClusterAccess> {
  */
 async function namedAccessOf(run: Run): Promise<ClusterAccess> {
   const { args, terminal } = run;
-  const { KVD_ENDPOINTS: endpoints, KVD_KEY_FILE: keyFile } = terminal.environment;
+  const { KVD_ENDPOINTS: endpoints, KVD_KEY_FILE: keyFile, KVD_CA_FILE: caFile } = terminal.environment;
   const isNamed = args.has("context");
   refuseMisspelled(run);
   const context = await contextOf(run);
   const ofContext = {
     endpoints: [`context ${context?.name}`, context?.endpoints] as const,
     keyFile: [`context ${context?.name}`, context?.keyFile] as const,
+    caFile: [`context ${context?.name}`, context?.caFile] as const,
   };
   const inOrder = (
     flag: MaybeSourced,
@@ -75,6 +78,11 @@ async function namedAccessOf(run: Run): Promise<ClusterAccess> {
       ["--key-file", args.optionalText("key-file")],
       ["KVD_KEY_FILE", keyFile || undefined],
       ofContext.keyFile,
+    ),
+    caFile: inOrder(
+      ["--ca-file", args.optionalText("ca-file")],
+      ["KVD_CA_FILE", caFile || undefined],
+      ofContext.caFile,
     ),
   };
 }
@@ -106,11 +114,12 @@ function refuseMisspelled({ args, terminal: { environment } }: Run): void {
  */
 export async function selectionVariables(run: Run): Promise<Readonly<Record<string, string>>> {
   const { args } = run;
-  const { endpoints, keyFile, context } = await namedAccessOf(run);
+  const { endpoints, keyFile, caFile, context } = await namedAccessOf(run);
   const isPassed = (flag: string): boolean => args.has(flag) || args.has("context");
   return {
     ...(endpoints && isPassed("endpoints") && { KVD_ENDPOINTS: endpoints[1] }),
     ...(keyFile && isPassed("key-file") && { KVD_KEY_FILE: resolve(keyFile[1]) }),
+    ...(caFile && isPassed("ca-file") && { KVD_CA_FILE: resolve(caFile[1]) }),
     ...(args.has("endpoints") ? { KVD_CONTEXT: NO_CONTEXT } : context && { KVD_CONTEXT: context.name }),
   };
 }
@@ -127,7 +136,7 @@ export function disagreement({ terminal }: Run, context: Context): string | unde
 function addressesIn(endpoints: string): readonly string[] {
   return endpoints
     .split(",")
-    .flatMap((part) => parseEndpoint(part.trim()) ?? [])
+    .flatMap((part) => parseUrl(part) ?? parseEndpoint(part) ?? [])
     .map(({ host, port }) => `${host.toLowerCase().replace(/^localhost$/, "127.0.0.1")} ${port}`);
 }
 

@@ -6,11 +6,16 @@ export const GLOBAL_OPTIONS: Readonly<Record<string, Options>> = {
   endpoints: {
     alias: "E",
     type: "string",
-    describe: "members to contact first, HOST:PORT[,HOST:PORT...]; or KVD_ENDPOINTS [127.0.0.1:7400]",
+    describe:
+      "members to contact first, HOST:PORT[,HOST:PORT...], or an http(s):// URL; or KVD_ENDPOINTS [127.0.0.1:7400]",
   },
   "key-file": {
     type: "string",
     describe: "your key file for an encrypted cluster; or KVD_KEY_FILE [not required for root on a node]",
+  },
+  "ca-file": {
+    type: "string",
+    describe: "the CA to trust for an https:// endpoint; or KVD_CA_FILE [the system's]",
   },
   context: {
     type: "string",

@@ -1,11 +1,10 @@
-import { Client } from "../../../client/client.ts";
+import type { Client } from "../../../client/client.ts";
 import type { ClientOptions } from "../../../client/options.ts";
+import { connect } from "../../../client/socket-client.ts";
 import { present } from "../../../core/base/assert.ts";
-import { Endpoint } from "../../../core/transport/endpoint.ts";
 import type { Credentials } from "../../../core/transport/handshake/keyring.ts";
 import { rootIdOf, rootVerifierOf } from "../../../core/transport/handshake/member-root.ts";
 import { readNodeKeys } from "../../../node/settings/directory-security.ts";
-import { openSystem } from "../../../system/io/open-system.ts";
 import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 
 /** A member whose keys this user can read. */
@@ -16,12 +15,8 @@ export interface Root {
 
 /** Opens a client that connects as a member's root, and follows rotations of its keys. Rejects if they are unusable. */
 export async function openRootClient(options: ClientOptions, root: Root): Promise<Client> {
-  const credentials = credentialsOf(root);
-  const { probe, fragmentedPackets, ...system } = await openSystem();
-  return new Client(options, {
-    ...system,
-    openTransport: (limits, deps) => new Endpoint(limits, { ...deps, probe, fragmentedPackets }),
-    credentials,
+  return connect(options, {
+    credentials: credentialsOf(root),
     readCredentials() {
       try {
         return credentialsOf(root);

@@ -5,7 +5,7 @@ import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
-import { DEFAULT_PORT } from "../../../core/base/text/endpoint-text.ts";
+import { DEFAULT_PORT, isUrl, parseUrl, URL_FORM } from "../../../core/base/text/endpoint-text.ts";
 import { systemLookup } from "../../../system/io/system-lookup.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
@@ -26,8 +26,10 @@ const REPEATABLE_MS = 10 * 60_000;
  */
 export async function withClient<T>(run: Run, use: (client: Client) => Promise<T>): Promise<T> {
   const endpoints = await endpointsOf(run);
+  const { caFile } = await accessOf(run);
   const options = {
     endpoints,
+    ...(caFile && { caFile: caFile[1] }),
     timeoutMs: timeoutOf(run),
     repeatableMs: REPEATABLE_MS,
     ...(await keyOptionsOf(run)),
@@ -93,10 +95,17 @@ export async function endpointsOf(run: Run): Promise<readonly Address[]> {
   const addresses = text
     .split(",")
     .filter((part) => part.trim() !== "")
-    .map((part) => typedAddress(part, `${where}: '${part}'`));
+    .map(
+      (part) =>
+        parseUrl(part) ??
+        typedAddress(part, `${where}: '${part}'`, part.includes("/") ? URL_FORM : "HOST:PORT"),
+    );
   if (addresses.length === 0)
     throw usageError(`${where} contains no endpoint; expected HOST:PORT[,HOST:PORT...]`);
-  await refuseUnknownHosts(run, addresses);
+  const urls = addresses.filter(({ host }) => isUrl(host));
+  if (urls.length === 0) await refuseUnknownHosts(run, addresses);
+  else if (urls.length < addresses.length)
+    throw usageError(`${where} has both URLs and UDP addresses: use only one kind`);
   return addresses;
 }
 

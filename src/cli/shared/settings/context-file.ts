@@ -9,6 +9,8 @@ export interface Context {
   readonly endpoints: string;
   /** An absolute path; undefined for an unencrypted cluster. */
   readonly keyFile: string | undefined;
+  /** An absolute path, for `https://` endpoints. */
+  readonly caFile?: string | undefined;
 }
 
 export interface Contexts {
@@ -20,23 +22,36 @@ export interface Contexts {
 const SCHEMA = z.strictObject({
   current: z.string().optional(),
   contexts: z
-    .array(z.strictObject({ name: z.string(), endpoints: z.string(), key_file: z.string().optional() }))
+    .array(
+      z.strictObject({
+        name: z.string(),
+        endpoints: z.string(),
+        key_file: z.string().optional(),
+        ca_file: z.string().optional(),
+      }),
+    )
     .optional(),
 });
 
 /** Parses `contexts.yaml`. Throws a descriptive error if it is invalid. */
 export function parseContexts(text: string): Contexts {
   const { current, contexts = [] } = parseYaml(text, SCHEMA, "contexts of kvadm");
-  const all = contexts.map(({ name, endpoints, key_file: keyFile }) => ({ name, endpoints, keyFile }));
+  const all = contexts.map(({ name, endpoints, key_file: keyFile, ca_file: caFile }) => ({
+    name,
+    endpoints,
+    keyFile,
+    caFile,
+  }));
   return { current, all };
 }
 
 /** The inverse of `parseContexts`. */
 export function formatContexts({ current, all }: Contexts): string {
-  const contexts = all.map(({ name, endpoints, keyFile }) => ({
+  const contexts = all.map(({ name, endpoints, keyFile, caFile }) => ({
     name,
     endpoints,
     ...(keyFile !== undefined && { key_file: keyFile }),
+    ...(caFile !== undefined && { ca_file: caFile }),
   }));
   return stringify({ ...(current !== undefined && { current }), contexts }, { lineWidth: 0 });
 }

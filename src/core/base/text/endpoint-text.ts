@@ -11,8 +11,14 @@ export function invalidAddressReason(address: unknown): string | undefined {
   if (typeof address !== "object" || address === null) return form;
   const { host, port } = address as Readonly<Record<string, unknown>>;
   if (typeof host !== "string" || host === "") return form;
+  if (isUrl(host) && port === 0) return undefined;
   const isPort = typeof port === "number" && Number.isInteger(port) && port >= 1 && port <= 65_535;
   return isPort ? undefined : `the port of ${host} must be an integer from 1 to 65535`;
+}
+
+/** Whether an endpoint is the URL of a gateway, which relays datagrams. */
+export function isUrl(host: string): boolean {
+  return /^https?:\/\//i.test(host);
 }
 
 /** Whether a host is an IP address rather than a name. */
@@ -27,6 +33,7 @@ export function isLoopback(address: Address): boolean {
 
 /** Formats an address as `HOST:PORT`, with an IPv6 host in brackets. */
 export function formatEndpoint(address: Address): string {
+  if (address.port === 0 && isUrl(address.host)) return address.host;
   return address.host.includes(":") ? `[${address.host}]:${address.port}` : `${address.host}:${address.port}`;
 }
 
@@ -41,4 +48,14 @@ export function parseEndpoint(text: string): Address | undefined {
   if (match[2] !== undefined && /(?:^|\.)(?:\d+|0x[0-9a-f]*)\.?$/i.test(host) && !IPV4.test(host))
     return undefined;
   return { host, port };
+}
+
+export const URL_FORM = "http[s]://HOST[:PORT][/PATH]";
+
+/** The endpoint for a URL of the form `URL_FORM`. Undefined for any other text. */
+export function parseUrl(text: string): Address | undefined {
+  const url = /^https?:\/\/[^\s@?#/]+[^\s?#]*$/i.test(text.trim()) ? URL.parse(text) : null;
+  return url === null || url.username !== "" || url.password !== ""
+    ? undefined
+    : { host: url.href.replace(/\/+$/, ""), port: 0 };
 }

@@ -1,6 +1,6 @@
 import { unreachable } from "../../base/assert.ts";
 import { KEY_BYTES_MAX, VERIFIER_BYTES } from "../../base/limits.ts";
-import { BOOLEAN, BYTES, oneOf, TEXT, variants } from "../../base/shape.ts";
+import { BOOLEAN, BYTES, oneOf, TEXT, variants, WHOLE } from "../../base/shape.ts";
 import type { KeyInterval } from "../key-record.ts";
 import { shownKey } from "../key-text.ts";
 import { GRANT, GRANTS, type Grant, grantText, INTERVAL_FIELDS, intervalText } from "./grants.ts";
@@ -13,14 +13,17 @@ export interface OwnRights {
   readonly grants: readonly Grant[];
 }
 
+interface NewPrincipal extends OwnRights {
+  readonly id: string;
+  readonly verifier: Uint8Array;
+  readonly passwordHash: string;
+}
+
 /** An access control change. `id` names a principal, and `name` a named role. An empty hash means no password. */
 export type AccessChange =
-  | ({
-      readonly kind: "add-principal";
-      readonly id: string;
-      readonly verifier: Uint8Array;
-      readonly passwordHash: string;
-    } & OwnRights)
+  | ({ readonly kind: "add-principal" } & NewPrincipal)
+  /** A kind of its own, because a node before 0.14.0 would ignore a new field, and create a key that never expires. */
+  | ({ readonly kind: "add-expiring-principal"; readonly ttlMs: number } & NewPrincipal)
   | ({ readonly kind: "set-rights"; readonly id: string } & OwnRights)
   | { readonly kind: "set-password"; readonly id: string; readonly passwordHash: string }
   | { readonly kind: "give-role"; readonly id: string; readonly name: string }
@@ -34,9 +37,10 @@ export type AccessChange =
   | { readonly kind: "set-auth"; readonly isEnabled: boolean };
 
 const OWN_RIGHTS = { role: oneOf(ROLES), prefix: BYTES, grants: GRANTS };
+const NEW_PRINCIPAL = { id: TEXT, verifier: BYTES, passwordHash: TEXT, ...OWN_RIGHTS };
 
 export const ACCESS_CHANGE = variants<AccessChange>({
-  "add-principal": { id: TEXT, verifier: BYTES, passwordHash: TEXT, ...OWN_RIGHTS },
+  "add-principal": NEW_PRINCIPAL,
   "set-rights": { id: TEXT, ...OWN_RIGHTS },
   "set-password": { id: TEXT, passwordHash: TEXT },
   "give-role": { id: TEXT, name: TEXT },
@@ -46,6 +50,7 @@ export const ACCESS_CHANGE = variants<AccessChange>({
   "add-grant": { name: TEXT, grant: GRANT },
   "delete-grant": { name: TEXT, ...INTERVAL_FIELDS },
   "set-auth": { isEnabled: BOOLEAN },
+  "add-expiring-principal": { ...NEW_PRINCIPAL, ttlMs: WHOLE },
 });
 
 const BCRYPT_HASH = /^\$2[aby]\$(?:0[4-9]|[12]\d|3[01])\$[./A-Za-z0-9]{53}$/;
@@ -68,6 +73,7 @@ export function passwordHashProblem(hash: string): string | undefined {
 /** Validates the change regardless of the store's state. Names that are only looked up are not checked. */
 export function accessChangeProblem(change: AccessChange): string | undefined {
   switch (change.kind) {
+    case "add-expiring-principal":
     case "add-principal":
       if (change.verifier.length !== VERIFIER_BYTES) return `a verifier must be ${VERIFIER_BYTES} bytes`;
       return userNameProblem(change.id) ?? passwordHashProblem(change.passwordHash) ?? rightsProblem(change);
@@ -100,6 +106,8 @@ export function accessChangeText(change: AccessChange): string {
   switch (change.kind) {
     case "add-principal":
       return `created ${change.id}, ${rightsText(change)}`;
+    case "add-expiring-principal":
+      return `created ${change.id}, ${rightsText(change)}, to expire in ${change.ttlMs / 1000} s`;
     case "set-rights":
       return `changed the rights of ${change.id} to ${rightsText(change)}`;
     case "set-password":

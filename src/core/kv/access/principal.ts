@@ -41,6 +41,29 @@ export interface Principal extends Partial<Extension> {
    * and neither has a principal that was created before all members ran 0.3.0.
    */
   readonly serial?: number;
+  /** The id of the principal that created it, if one did since the rule `key-creators`. */
+  readonly creator?: string;
+  readonly expires?: KeyExpiry;
+}
+
+/**
+ * A principal is removed when the first of these times arrives. Cluster time stands still while a cluster is down, and goes back
+ * in a restore. The wall clock does neither, but it can be set back.
+ */
+export interface KeyExpiry {
+  readonly timeMs: number;
+  readonly wallMs: number;
+}
+
+export function hasExpired(expires: KeyExpiry | undefined, timeMs: number, wallMs: number): boolean {
+  return expires !== undefined && (timeMs >= expires.timeMs || wallMs >= expires.wallMs);
+}
+
+/** Whether the cluster can count on this principal to manage it. */
+export function isPermanentAdmin(
+  principal: Parameters<typeof isUnrestricted>[0] & { readonly expires?: unknown },
+): boolean {
+  return isUnrestricted(principal) && principal.expires === undefined;
 }
 
 /** The principals as of one node's last applied slot. */
@@ -68,7 +91,7 @@ export function extensionOf({
 
 /** Returns a copy of the principal with these fields replaced. */
 export function extended(principal: Principal, fields: Partial<Extension>): Principal {
-  const { role, prefix, verifier, former, serial } = principal;
+  const { role, prefix, verifier, former, serial, creator, expires } = principal;
   const { grants = [], roles = [], passwordHash = "" } = { ...principal, ...fields };
   return {
     role,
@@ -76,6 +99,8 @@ export function extended(principal: Principal, fields: Partial<Extension>): Prin
     verifier,
     former,
     ...(serial !== undefined && { serial }),
+    ...(creator !== undefined && { creator }),
+    ...(expires !== undefined && { expires }),
     ...(grants.length > 0 && { grants }),
     ...(roles.length > 0 && { roles }),
     ...(passwordHash !== "" && { passwordHash }),

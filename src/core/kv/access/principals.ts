@@ -2,7 +2,7 @@ import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { KEYLESS_VERIFIER } from "../../base/verifier.ts";
 import type { MachineMeta, PrincipalRow } from "../state.ts";
 import { type Grant, sortedGrants } from "./grants.ts";
-import { extended, ownGrants, type Principal } from "./principal.ts";
+import { extended, type KeyExpiry, ownGrants, type Principal } from "./principal.ts";
 
 // Named roles, etcd's auth flag and the auth revision are rows of the principals' table, so whatever stores, copies or
 // compares principals does the same for them. Their ids start with a character that no principal's id starts with.
@@ -42,6 +42,8 @@ export class Principals {
   readonly #resolved = new Map<string, Principal>();
   readonly #changed = new Set<string>();
   #changes = 0;
+  /** Undefined when stale. */
+  #firstExpiry: KeyExpiry | undefined;
 
   constructor(recovered: Iterable<StoredPrincipal>) {
     for (const { id, principal } of recovered) this.#rows.set(id, principal);
@@ -64,6 +66,15 @@ export class Principals {
   /** In-process change counter. If it is unchanged, so are the principals. */
   get changes(): number {
     return this.#changes;
+  }
+
+  /** The earliest times at which a principal expires; infinite if none does. */
+  get firstExpiry(): KeyExpiry {
+    if (this.#firstExpiry !== undefined) return this.#firstExpiry;
+    const all = [...this.#rows.values()].flatMap(({ expires }) => expires ?? []);
+    const first = (clock: keyof KeyExpiry): number => Math.min(...all.map((expires) => expires[clock]));
+    this.#firstExpiry = { timeMs: first("timeMs"), wallMs: first("wallMs") };
+    return this.#firstExpiry;
   }
 
   /** Whether the etcd API requires authentication even in an unencrypted cluster. */
@@ -98,6 +109,7 @@ export class Principals {
     if (principal === undefined) this.#rows.delete(id);
     else this.#rows.set(id, principal);
     this.#resolved.clear();
+    this.#firstExpiry = undefined;
     this.#changed.add(id);
     this.#changes++;
   }

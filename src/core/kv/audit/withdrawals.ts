@@ -2,7 +2,11 @@
 // file writes and reads the text, and the wording is part of the format.
 import type { Act, AuditEntry } from "./entry.ts";
 
-const OPENINGS = { rotated: "rotated the key of ", revoked: "revoked " } as const;
+const OPENINGS = {
+  rotated: "rotated the key of ",
+  revoked: "revoked ",
+  expired: "removed the expired key ",
+} as const;
 
 export interface Withdrawals {
   /** The principals whose key and certificates were revoked. */

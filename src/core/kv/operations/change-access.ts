@@ -1,4 +1,5 @@
 import { EMPTY_BYTES, ownedBytes } from "../../base/bytes.ts";
+import { CLUSTER_0_14, CLUSTER_FLOOR } from "../../base/cluster-version.ts";
 import { type Failure, failure } from "../../base/errors.ts";
 import { GRANTS_BYTES_MAX, PRINCIPALS_MAX } from "../../base/limits.ts";
 import { type AccessChange, accessChangeProblem, accessChangeText } from "../access/access-change.ts";
@@ -6,7 +7,7 @@ import { intervalText, isSameInterval } from "../access/grants.ts";
 import { extended, isUnrestricted, ownGrants, type Principal, ROOT } from "../access/principal.ts";
 import type { Principals } from "../access/principals.ts";
 import { field } from "../arguments/fields.ts";
-import { badRequest } from "../arguments/invalid-reasons.ts";
+import { badRequest, invalidTtlReason } from "../arguments/invalid-reasons.ts";
 import type { Draft } from "../draft.ts";
 import { operation } from "./operation.ts";
 import { addPrincipal, countAccessChange, principalNotFound } from "./principal.ts";
@@ -26,8 +27,10 @@ export const changeAccess = operation({
   result: {},
   invalidReason({ change }) {
     const problem = accessChangeProblem(change);
-    return problem === undefined ? undefined : badRequest(problem);
+    if (problem !== undefined) return badRequest(problem);
+    return "ttlMs" in change ? invalidTtlReason(change.ttlMs) : undefined;
   },
+  versionNeeded: ({ change }) => (change.kind === "add-expiring-principal" ? CLUSTER_0_14 : CLUSTER_FLOOR),
   access: () => "admin",
   // Permissions can be revoked even while the disk is full.
   needsSpace: ({ change }) => addsRow(change),
@@ -54,7 +57,7 @@ function raisesAuthRevision(change: AccessChange, principals: Principals): boole
 function make(change: AccessChange, draft: Draft): Failure | undefined {
   const { principals } = draft;
   if (change.kind === "set-auth") return void principals.setAuth(change.isEnabled);
-  if (change.kind === "add-principal") return addPrincipal(change, draft);
+  if ("verifier" in change) return addPrincipal(change, draft);
   if (!("id" in change)) return changeRole(change, principals);
   const present = principals.get(change.id);
   const changed = present ? changedPrincipal(change, present, principals) : principalNotFound(change.id);
@@ -110,7 +113,7 @@ function changeRole(
 }
 
 export function addsRow({ kind }: AccessChange): boolean {
-  return kind === "add-principal" || kind === "add-role";
+  return kind === "add-principal" || kind === "add-expiring-principal" || kind === "add-role";
 }
 
 function limitFailure(change: AccessChange, principals: Principals): Failure | undefined {

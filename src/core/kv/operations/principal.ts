@@ -3,7 +3,7 @@ import { hasRule } from "../../base/cluster-version.ts";
 import { type Failure, failure } from "../../base/errors.ts";
 import { KEY_BYTES_MAX, ROTATION_GRACE_MS_MAX, VERIFIER_BYTES } from "../../base/limits.ts";
 import { rightsProblem, rightsText, userNameProblem } from "../access/access-change.ts";
-import { extended, type Principal } from "../access/principal.ts";
+import { extended, hasExpired, type Principal } from "../access/principal.ts";
 import { type Field, field } from "../arguments/fields.ts";
 import { badRequest, tooLarge } from "../arguments/invalid-reasons.ts";
 import { withdrawalAct } from "../audit/withdrawals.ts";
@@ -48,16 +48,34 @@ export const principalCreate = operation({
 });
 
 export function addPrincipal(
-  wanted: Omit<Principal, "former"> & { readonly id: string },
+  wanted: Omit<Principal, "former"> & { readonly id: string; readonly ttlMs?: number },
   draft: Draft,
 ): Failure | undefined {
-  const { id, role, prefix, verifier } = wanted;
-  const { principals, serial } = draft;
+  const { id, role, prefix, verifier, ttlMs } = wanted;
+  const { principals, serial, author, timeMs, leaderMs } = draft;
   if (principals.get(id) !== undefined) return exists(id);
   if (hasRule(draft.clusterVersion, "disowned-leases")) disownLeases(id, draft);
   const principal = { role, prefix: ownedBytes(prefix), verifier: ownedBytes(verifier), former: undefined };
-  principals.set(id, extended({ ...principal, ...(serial !== undefined && { serial }) }, wanted));
+  const optional = {
+    ...(serial !== undefined && { serial }),
+    ...(author.kind === "principal" &&
+      hasRule(draft.clusterVersion, "key-creators") && { creator: author.id }),
+    ...(ttlMs !== undefined && { expires: { timeMs: timeMs + ttlMs, wallMs: leaderMs + ttlMs } }),
+  };
+  principals.set(id, extended({ ...principal, ...optional }, wanted));
   return undefined;
+}
+
+/** Removes the principals that have expired, as a revocation would. */
+export function expirePrincipals(draft: Draft): void {
+  const { principals, audit, timeMs, leaderMs, wallMs } = draft;
+  if (!hasExpired(principals.firstExpiry, timeMs, leaderMs)) return;
+  for (const [id, { expires }] of principals.entries()) {
+    if (!hasExpired(expires, timeMs, leaderMs)) continue;
+    principals.set(id, undefined);
+    countAccessChange(draft);
+    audit.add({ ...withdrawalAct("expired", id), who: "", source: "", wallMs });
+  }
 }
 
 export function countAccessChange({ principals, clusterVersion }: Draft): void {

@@ -191,11 +191,12 @@ export class Reception {
   /** Whether the rate limits allow a key exchange. If not, the sender may get a cookie. */
   #isWelcome(hello: SealedHello, from: Address, nowMs: number): boolean {
     const { datagram } = hello;
+    const host = from.client ?? from.host;
     if (this.#hasCookie(datagram, from, nowMs)) {
-      const refusal = this.#limits.refusal(hello, from.host, nowMs);
+      const refusal = this.#limits.refusal(hello, host, nowMs);
       return refusal === undefined || refused(this.#endpoint.drops, refusal);
     }
-    const isSparing = this.#unproven.take(from.host, nowMs);
+    const isSparing = this.#unproven.take(host, nowMs);
     if (isSparing && this.#halfOpen.size < HALF_OPEN_CALM && this.#calm.take(nowMs)) return true;
     return this.#askForCookie(datagram, from, nowMs);
   }

@@ -32,6 +32,7 @@ export const PACKET_TYPE = {
   cookie: 8,
   echoRequest: 9,
   echoReply: 10,
+  relayedHello: 11,
 } as const;
 export const PHASE_BIT = 0x80;
 export type PacketType = (typeof PACKET_TYPE)[keyof typeof PACKET_TYPE];
@@ -54,6 +55,10 @@ export function writeHeader(bytes: Uint8Array, header: PacketHeader): void {
   bytes[PACKET_OFFSET.type] = header.type;
   writeU32(bytes, PACKET_OFFSET.receiver, header.receiver);
   writeU48(bytes, PACKET_OFFSET.number, header.number);
+}
+
+export function isDataPacket(datagram: Uint8Array): boolean {
+  return ((datagram[PACKET_OFFSET.type] ?? 0) & ~PHASE_BIT) === PACKET_TYPE.data;
 }
 
 export function receiverOf(datagram: Uint8Array): number {

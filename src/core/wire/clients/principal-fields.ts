@@ -54,6 +54,8 @@ function principalBody(item: PrincipalItem): kvd.PrincipalItem.$Properties {
     graceLeftMs: graceLeftMs ?? 0,
     hasKeyPair: item.format === 2,
     keyTag: item.keyTag ?? "",
+    expiresMs: item.expiresMs ?? 0,
+    creator: item.creator ?? "",
   };
 }
 
@@ -65,6 +67,8 @@ function principalField(body: kvd.PrincipalItem.$Properties): PrincipalItem {
     graceLeftMs: body.rotated === true ? countField(body.graceLeftMs ?? 0, "grace") : undefined,
     format: body.hasKeyPair === true ? 2 : 1,
     ...(body.keyTag ? { keyTag: textField(body.keyTag, ID_CHARACTERS_MAX, "key's tag") } : {}),
+    ...(body.expiresMs ? { expiresMs: countField(body.expiresMs, "expiry") } : {}),
+    ...(body.creator ? { creator: principalIdField(body.creator) } : {}),
     ...(body.details?.length ? detailsField(body.details) : {}),
   };
 }

@@ -23,6 +23,7 @@ import {
 import { getOrSet } from "../../maps.ts";
 import { equalData } from "../equal-data.ts";
 import { demand } from "../violation.ts";
+import { expirePrincipals } from "./reference-access.ts";
 import { afterStep, mustWait, withoutNamed } from "./reference-clearing.ts";
 import { expirySteps } from "./reference-expiry.ts";
 import { capacityOf, perform } from "./reference-operations.ts";
@@ -258,6 +259,8 @@ export class Model {
     if (this.#clusterVersion >= CLUSTER_0_3) this.#followWall(Math.floor(batch.wallMs), isFirst);
     this.#store.clusterVersion = this.#clusterVersion;
     // Expiry comes first, so that no command of the slot sees an expired key.
+    this.#store.leaderMs = this.#leaderMs;
+    expirePrincipals(this.#store);
     const { ends } = this.#store;
     for (const rest of expirySteps(this.#store, capacityOf(batch)))
       this.#end(slot, rest, (key) => ({ kind: ends.get(key)?.kind === "lease" ? "lease" : "expiry" }));
@@ -299,8 +302,9 @@ export class Model {
       this.#end(slot, withoutNamed(this.#store, clearing, command.operation), () =>
         authorNamed(clearing.author),
       );
-    const { store, outcome } = perform(this.#store, command.operation);
     const id = client.slice(CLIENT_BYTES).replace(/\.\d*$/, "");
+    this.#store.author = id;
+    const { store, outcome } = perform(this.#store, command.operation);
     store.clearings = store.clearings.map((one, index) =>
       index < clearings.length ? one : { ...one, author: id },
     );

@@ -17,6 +17,11 @@ export function changeAccess(store: ReferenceStore, change: AccessChange): void 
   switch (change.kind) {
     case "add-principal":
       return update(store, change.id, { grants: change.grants, passwordHash: change.passwordHash });
+    case "add-expiring-principal": {
+      const expires = { timeMs: store.timeMs + change.ttlMs, wallMs: store.leaderMs + change.ttlMs };
+      store.setPrincipal(change.id, { ...found(store, change.id), expires });
+      return changeAccess(store, { ...change, kind: "add-principal" });
+    }
     case "set-rights":
       return update(store, change.id, { role: change.role, prefix: change.prefix, grants: change.grants });
     case "set-password":
@@ -72,6 +77,12 @@ export function countingAccess(store: ReferenceStore, operation: Operation, appl
       ...BLANK,
       serial: (store.principals.get("#revision")?.serial ?? 1) + 1,
     });
+}
+
+export function expirePrincipals(store: ReferenceStore): void {
+  for (const [id, { expires }] of [...store.principals])
+    if (expires !== undefined && (expires.timeMs <= store.timeMs || expires.wallMs <= store.leaderMs))
+      countingAccess(store, { kind: "principal-revoke", id }, () => store.setPrincipal(id, undefined));
 }
 
 function makeAdmin(store: ReferenceStore, id: string): void {

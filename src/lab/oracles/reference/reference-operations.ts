@@ -1,6 +1,6 @@
 import { AssertionError, unreachable } from "../../../core/base/assert.ts";
 import { compareBytes, EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
-import { CLUSTER_0_3, CLUSTER_0_9, CLUSTER_0_13 } from "../../../core/base/cluster-version.ts";
+import { CLUSTER_0_3, CLUSTER_0_9, CLUSTER_0_13, CLUSTER_0_14 } from "../../../core/base/cluster-version.ts";
 import { SLOT_KEYS_MAX } from "../../../core/base/limits.ts";
 import type {
   Choice,
@@ -361,7 +361,7 @@ function setPrincipal(
 ): void {
   if (operation.kind === "change-access") {
     const { change } = operation;
-    if (change.kind === "add-principal") setPrincipal(store, { ...change, kind: "principal-create" });
+    if ("verifier" in change) setPrincipal(store, { ...change, kind: "principal-create" });
     return changeAccess(store, change);
   }
   const { id } = operation;
@@ -373,7 +373,9 @@ function setPrincipal(
       if (store.clusterVersion >= CLUSTER_0_3 && owner === id && unowned.expiresMs > store.timeMs)
         store.setLease(leaseId, unowned);
     const serial = store.serial === undefined ? {} : { serial: store.serial };
-    return store.setPrincipal(id, { role, prefix, verifier, former: undefined, ...serial });
+    const creator =
+      store.clusterVersion >= CLUSTER_0_14 && store.author !== "" ? { creator: store.author } : {};
+    return store.setPrincipal(id, { role, prefix, verifier, former: undefined, ...serial, ...creator });
   }
   if (present === undefined) throw new Refused("principal_not_found");
   if (operation.kind === "principal-revoke") return store.setPrincipal(id, undefined);

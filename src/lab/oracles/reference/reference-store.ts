@@ -60,6 +60,9 @@ export class ReferenceStore {
   clusterVersion: ClusterVersion;
   /** The serial of a principal that the current slot creates. */
   serial: number | undefined;
+  /** The wall clock of the current slot's leader, and the principal of the current command. */
+  leaderMs: number;
+  author: string;
 
   /** A copy, as if its last change had been at `revision`. */
   constructor(from?: ReferenceStore, revision = from?.revision ?? 0) {
@@ -75,6 +78,8 @@ export class ReferenceStore {
     this.lastLeaseId = from?.lastLeaseId ?? 0;
     this.clusterVersion = from?.clusterVersion ?? CLUSTER_0_2;
     this.serial = from?.serial;
+    this.leaderMs = from?.leaderMs ?? 0;
+    this.author = from?.author ?? "";
     this.compacted = from?.compacted ?? 0;
     this.floor = from?.floor ?? 0;
     this.clearings = from?.clearings ?? [];

@@ -41,14 +41,14 @@ export class LinkSources {
 
   /**
    * The client's IP address, or undefined for an internal request. `named` is the address in the request. Only a member
-   * or a gateway may specify one.
+   * or a gateway may specify one, and no client whose packets a gateway relays.
    */
   of(link: LinkId, named?: string): string | undefined {
     if (link === OWN_LINK || this.#node.rights.isMember(link)) return named;
     const address = this.#addresses.get(link);
     if (address === undefined) return "unknown";
-    const host =
-      named !== undefined && ADDRESS.test(named) && this.#isProxy(link, address) ? named : address.host;
+    const isNamed = named !== undefined && ADDRESS.test(named) && this.#isProxy(link, address);
+    const host = address.client ?? (isNamed ? named : address.host);
     // A dual-stack socket reports IPv4 addresses in this form.
     return host.startsWith("::ffff:") ? host.slice("::ffff:".length) : host;
   }

@@ -1,7 +1,7 @@
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { NOBODY, type Slot } from "../../../core/base/ids.ts";
 import type { Clock } from "../../../core/base/seams.ts";
-import type { Principal } from "../../../core/kv/access/principal.ts";
+import { hasExpired, type Principal } from "../../../core/kv/access/principal.ts";
 import type { ReplicaView } from "../../../core/paxos/effects.ts";
 import type { CopiedPrincipal, CopiedPrincipals, PrincipalsFile } from "../base/node-deps.ts";
 import type { NodeKeys } from "../base/node-keys.ts";
@@ -31,6 +31,7 @@ export class KnownPrincipals {
   readonly #state: Home["state"];
   readonly #time: Home["time"];
   readonly #consensus: Home["consensus"];
+  readonly #clock: Pick<Clock, "wallMs">;
   /** The end of the log when the node started. */
   readonly #startEnd: Slot;
   /** Used while there is no state. */
@@ -39,7 +40,13 @@ export class KnownPrincipals {
   #basis: { table: object; changes: number; fromMs: number; untilMs: number } | undefined;
   #epoch = 0;
 
-  constructor(firstAdmin: NodeKeys["founder"], home: Home, copy: Pick<PrincipalsCopy, "get">) {
+  constructor(
+    firstAdmin: NodeKeys["founder"],
+    home: Home,
+    copy: Pick<PrincipalsCopy, "get">,
+    clock: Pick<Clock, "wallMs">,
+  ) {
+    this.#clock = clock;
     this.#firstAdmin = firstAdmin;
     this.#state = home.state;
     this.#time = home.time;
@@ -56,7 +63,7 @@ export class KnownPrincipals {
     return !isLost && applied < this.#startEnd && (leader === NOBODY || applied < chosen);
   }
 
-  /** Incremented whenever a permission may have been lost: the table changed, or a rotated key's grace period ended. */
+  /** Incremented whenever a permission may have been lost: the table changed, a key expired, or its grace period ended. */
   get epoch(): number {
     const [table, basis, { timeMs }] = [this.#state.machine.principals, this.#basis, this.#time];
     const { changes } = table;
@@ -67,7 +74,9 @@ export class KnownPrincipals {
       timeMs < basis.untilMs
     )
       return this.#epoch;
-    const endsMs = table.entries().flatMap(([, { former }]) => former?.untilMs ?? []);
+    const endsMs = table
+      .entries()
+      .flatMap(([, { former, expires }]) => [former?.untilMs ?? [], expires?.timeMs ?? []].flat());
     const fromMs = Math.max(...endsMs.filter((endMs) => endMs <= timeMs));
     this.#basis = { table, changes, fromMs, untilMs: Math.min(...endsMs.filter((endMs) => endMs > timeMs)) };
     return ++this.#epoch;
@@ -75,9 +84,13 @@ export class KnownPrincipals {
 
   get(id: string): KnownPrincipal | undefined {
     if (this.#state.isLost) return this.#copy.get(id);
-    if (this.#firstAdmin?.id !== id || this.#state.hasBegun)
-      return this.#state.machine.principals.resolved(id);
-    return { role: "admin", prefix: EMPTY_BYTES, verifier: this.#firstAdmin.verifier };
+    if (this.#firstAdmin?.id === id && !this.#state.hasBegun)
+      return { role: "admin", prefix: EMPTY_BYTES, verifier: this.#firstAdmin.verifier };
+    const stored = this.#state.machine.principals.resolved(id);
+    // Only a leader can remove it, and this node may have none.
+    return stored?.expires && hasExpired(stored.expires, this.#time.timeMs, this.#clock.wallMs())
+      ? undefined
+      : stored;
   }
 
   /**
@@ -139,7 +152,8 @@ export class PrincipalsCopy {
     if (this.#written?.table === table && this.#written.changes === changes) return;
     const nowMs = this.#clock.nowMs();
     if (nowMs < this.#notBeforeMs) return;
-    const isWritten = file.write(new Map(table.entries()));
+    // The copy has no expiries.
+    const isWritten = file.write(new Map(table.entries().filter(([, { expires }]) => expires === undefined)));
     if (isWritten) this.#written = { table, changes };
     this.#notBeforeMs = nowMs + (isWritten ? PAUSE_MS : PAUSE_AFTER_FAILURE_MS);
   }

@@ -3,7 +3,9 @@ import { TICK_MS } from "../../../core/base/limits.ts";
 import type { Address, Clock, Timers } from "../../../core/base/seams.ts";
 import { TickTimer } from "../../../core/base/tick-timer.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
+import { unwrapHello } from "../../../core/transport/handshake/relayed-hello.ts";
 import { principalOfHello } from "../../../core/transport/handshake/sealed-handshake.ts";
+import { PACKET_OFFSET, PACKET_TYPE } from "../../../core/transport/packets/packet.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
 import { isCall } from "../../../core/wire/port-codec.ts";
 import type { LinkLifetimes } from "../access/link-lifetimes.ts";
@@ -59,6 +61,7 @@ interface Context
     | "clock"
     | "commits"
     | "counters"
+    | "crypto"
     | "gatewayStream"
     | "log"
     | "measures"
@@ -135,7 +138,7 @@ export class Loop {
 
   start(): void {
     const { network, gatewayStream } = this.#context;
-    network.onDatagram((datagram, from) => this.#datagrams.take(datagram, from));
+    network.onDatagram((datagram, from) => this.#take(datagram, from));
     gatewayStream?.onMessage((message) => this.#onGatewayMessage(message));
     gatewayStream?.onDrain?.(() => this.#parts.router.admission.awaitsGateway && this.#iterations.schedule());
     this.#iterations.schedule();
@@ -152,6 +155,15 @@ export class Loop {
   /** Call after giving a group an input from outside the loop. */
   scheduleIteration(): void {
     this.#iterations.schedule();
+  }
+
+  #take(datagram: Uint8Array, from: Address): void {
+    if (datagram[PACKET_OFFSET.type] !== PACKET_TYPE.relayedHello)
+      return this.#datagrams.take(datagram, from);
+    const { keyring, crypto, counters } = this.#context;
+    const unwrapped = unwrapHello(datagram, from, keyring?.clusterKeys, crypto);
+    if (unwrapped === undefined) counters.add("hello_from_stranger");
+    else this.#datagrams.take(...unwrapped);
   }
 
   #kindOf(datagram: Uint8Array): Deferrable | undefined {

@@ -46,12 +46,18 @@ export class Handshakes {
   }
 
   /** Answers a hello from `remote`. It may be a replay, so nothing changes until its link is up. */
-  judge(bytes: Uint8Array, remote: Remote): HelloVerdict {
+  judge(bytes: Uint8Array, from: Address, remote: Remote): HelloVerdict {
     const hello = decodeHello(bytes);
     if (typeof hello === "string") {
       this.#context.counters.add("hello_malformed");
       return { kind: "ignore" };
     }
+    if (from.client !== undefined && (hello.kind === "peer" || remote.kind === "node"))
+      return refuse({
+        kind: "refused",
+        code: "unknown_node",
+        message: "a node's key is accepted only over UDP",
+      });
     if (hello.kind === "peer") return this.#judgePeer(hello, remote);
     // The only node key that a client may use is this node's own.
     const isStranger =

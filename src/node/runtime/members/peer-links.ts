@@ -3,6 +3,7 @@ import { equalBytes } from "../../../core/base/bytes.ts";
 import type { NodeId } from "../../../core/base/ids.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { isIpAddress, isLoopback } from "../../../core/base/text/endpoint-text.ts";
+import type { Member } from "../../../core/paxos/membership/membership.ts";
 import type { Credentials, Remote } from "../../../core/transport/handshake/keyring.ts";
 import type { HostNames } from "../../../core/transport/host-names.ts";
 import type { LinkId } from "../../../core/transport/service.ts";
@@ -126,6 +127,12 @@ export class PeerLinks {
     return (this.#pins?.members ?? [])
       .filter(({ id, address }) => !isIpAddress(address.host) && this.linkTo(id) !== undefined)
       .flatMap(({ id }) => this.#peers.get(id)?.location ?? []);
+  }
+
+  /** The IP address at which this node last found a member, if it knows one. */
+  ipOf({ id, address }: Pick<Member, "id" | "address">): string | undefined {
+    const located = isIpAddress(address.host) ? undefined : this.#peers.get(id)?.location?.ip;
+    return located ?? this.#names.at(address)?.host;
   }
 
   /** Call once a member's link from this address is up and authenticated. */

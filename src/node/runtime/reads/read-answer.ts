@@ -182,19 +182,26 @@ export function timeLeft(expiresMs: number, { time }: Pick<ReadSource, "time">):
 function principalsAnswer(source: ReadSource): ReplyBody {
   const principals = source.machine.principals
     .entries()
-    .map(([id, { role, prefix, verifier, former, grants, roles, passwordHash }]): PrincipalItem => {
-      const graceLeftMs = former === undefined ? 0 : timeLeft(former.untilMs, source);
-      return {
+    .map(
+      ([
         id,
-        role,
-        prefix,
-        graceLeftMs: graceLeftMs === 0 ? undefined : graceLeftMs,
-        format: formatOfVerifier(verifier),
-        keyTag: keyTagOf(verifier),
-        ...(grants && { grants }),
-        ...(roles && { roles }),
-        ...(passwordHash && { passwordTag: passwordTagOf(passwordHash) }),
-      };
-    });
+        { role, prefix, verifier, former, grants, roles, passwordHash, creator, expires },
+      ]): PrincipalItem => {
+        const graceLeftMs = former === undefined ? 0 : timeLeft(former.untilMs, source);
+        return {
+          id,
+          role,
+          prefix,
+          graceLeftMs: graceLeftMs === 0 ? undefined : graceLeftMs,
+          format: formatOfVerifier(verifier),
+          keyTag: keyTagOf(verifier),
+          ...(expires && { expiresMs: expires.wallMs }),
+          ...(creator && { creator }),
+          ...(grants && { grants }),
+          ...(roles && { roles }),
+          ...(passwordHash && { passwordTag: passwordTagOf(passwordHash) }),
+        };
+      },
+    );
   return { kind: "principals", principals };
 }

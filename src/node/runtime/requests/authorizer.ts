@@ -33,7 +33,7 @@ import type { NodeBase } from "../replica/context.ts";
 import type { Origin } from "../replies/replies.ts";
 import { type EncodedCommand, encodedCommand } from "../writes/encoded-command.ts";
 import { NOT_READY } from "../writes/writes.ts";
-import { demotedBy, lastAdminRefusal } from "./last-admin.ts";
+import { demotedBy, expiringAdminRefusal, lastAdminRefusal } from "./last-admin.ts";
 
 const CONFIRMATIONS_MAX = 1_024;
 /** A client retries after this, so a request never runs long after its sender has given up. */
@@ -239,8 +239,9 @@ export class Authorizer {
   }
 
   #lastAdminRefusal({ state, time, context }: Group, { operation }: Command): Failure | undefined {
+    if (this.#context.keyring === undefined) return undefined;
     const id = demotedBy(operation);
-    if (id === undefined || this.#context.keyring === undefined) return undefined;
+    if (id === undefined) return expiringAdminRefusal(operation, state.machine.principals);
     // The former leader may have proposed the revocation of another admin.
     if (!time.isLeading) return NOT_READY;
     return lastAdminRefusal(id, state.machine.principals, context.proposals.pending);

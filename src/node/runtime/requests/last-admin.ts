@@ -1,5 +1,5 @@
 import { type Failure, failure } from "../../../core/base/errors.ts";
-import { isUnrestricted, ROOT } from "../../../core/kv/access/principal.ts";
+import { isPermanentAdmin, isUnrestricted, ROOT } from "../../../core/kv/access/principal.ts";
 import type { Principals } from "../../../core/kv/access/principals.ts";
 import type { Operation } from "../../../core/kv/command.ts";
 
@@ -14,10 +14,22 @@ export function lastAdminRefusal(
   pending: readonly Operation[],
 ): Failure | undefined {
   const leaving = new Set([id, ...pending.map(demotedBy)]);
-  const admins = principals.entries().filter(([, principal]) => isUnrestricted(principal));
+  const admins = principals.entries().filter(([, principal]) => isPermanentAdmin(principal));
   if (!admins.some(([admin]) => admin === id) || admins.some(([admin]) => !leaving.has(admin)))
     return undefined;
-  const message = `${id} is the last admin, and the cluster cannot be managed without one; create another admin first, or rotate this one's key`;
+  const message = `${id} is the last admin, and the cluster cannot be managed without one; create another admin that does not expire, or rotate this one's key`;
+  return failure("unsafe", "not_applied", message);
+}
+
+/** Refuses an admin that expires, unless another one outlasts it. */
+export function expiringAdminRefusal(
+  operation: Operation,
+  principals: Pick<Principals, "entries">,
+): Failure | undefined {
+  const change = operation.kind === "change-access" ? operation.change : undefined;
+  if (change?.kind !== "add-expiring-principal" || !isUnrestricted(change)) return undefined;
+  if (principals.entries().some(([, principal]) => isPermanentAdmin(principal))) return undefined;
+  const message = `${change.id} would be the last admin, which cannot expire; create an admin without a TTL first`;
   return failure("unsafe", "not_applied", message);
 }
 

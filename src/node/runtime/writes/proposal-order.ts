@@ -11,7 +11,7 @@ import {
 import { encodeShape } from "../../../core/base/shape.ts";
 import { keyTagOf } from "../../../core/kv/access/certified.ts";
 import type { Principal } from "../../../core/kv/access/principal.ts";
-import { isUnrestricted } from "../../../core/kv/access/principal.ts";
+import { isPermanentAdmin } from "../../../core/kv/access/principal.ts";
 import { AUDIT_NOTES } from "../../../core/kv/audit/entry.ts";
 import { installationAct } from "../../../core/kv/audit/withdrawals.ts";
 import { changedKeysMax, type Operation } from "../../../core/kv/command.ts";
@@ -267,6 +267,7 @@ export class ProposalOrder {
     const isStampDue = stampBallot !== consensus.view.ballot || stampMs >= stampedMs + ROOT_STAMP_MS;
     if (ownedShards.map.groups.length > 0 && isStampDue) return true;
     if (this.deletes.expiryLimit === 0) return false;
+    if (clock.wallMs() >= state.machine.principals.firstExpiry.wallMs) return true;
     // A new cluster's time starts with its first leader. Until then, clients use any node's wall clock.
     return stampedMs === 0 || stampMs >= (this.deletes.isStepPostponed ? expiryDueMs : dueMs);
   }
@@ -289,7 +290,7 @@ function bootstrapOperations(
   { id, verifier }: NonNullable<NodeKeys["founder"]>,
   present: Principal | undefined,
 ): Operation[] {
-  if (present !== undefined && isUnrestricted(present))
+  if (present !== undefined && isPermanentAdmin(present))
     return [{ kind: "principal-rotate", id, verifier, graceMs: 0 }];
   const create: Operation = { kind: "principal-create", id, role: "admin", prefix: EMPTY_BYTES, verifier };
   return present === undefined ? [create] : [{ kind: "principal-revoke", id }, create];

@@ -7,7 +7,7 @@ import { shareLineage } from "../../../core/base/lineage.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { formatOfVerifier, isKeyless } from "../../../core/base/verifier.ts";
 import { keyTagOf } from "../../../core/kv/access/certified.ts";
-import { isUnrestricted } from "../../../core/kv/access/principal.ts";
+import { isPermanentAdmin, isUnrestricted } from "../../../core/kv/access/principal.ts";
 import { Principals, type ReadonlyPrincipals } from "../../../core/kv/access/principals.ts";
 import type { AuditEntry } from "../../../core/kv/audit/entry.ts";
 import { AuditTrail } from "../../../core/kv/audit/trail.ts";
@@ -51,7 +51,7 @@ export function keyOutcomeOf(
   choice?: KeyChoice,
 ): KeyOutcome | undefined {
   const namesake = users.principals.get(admin.id);
-  if (namesake && equalBytes(namesake.verifier, admin.verifier) && isUnrestricted(namesake)) return "kept";
+  if (namesake && equalBytes(namesake.verifier, admin.verifier) && isPermanentAdmin(namesake)) return "kept";
   const decision = choice ?? decide(admin, users);
   if (decision === "install") return "installed";
   return decision === "withhold" && adminsIn(users.principals).length > 0 ? "withheld" : undefined;
@@ -106,7 +106,7 @@ function isCreation({ detail }: AuditEntry, id: string): boolean {
 }
 
 export function adminsIn(principals: ReadonlyPrincipals): readonly string[] {
-  return principals.entries().flatMap(([id, principal]) => (isUnrestricted(principal) ? id : []));
+  return principals.entries().flatMap(([id, principal]) => (isPermanentAdmin(principal) ? id : []));
 }
 
 export function usersOfEtcd(rows: readonly PrincipalRow[]): SnapshotUsers {

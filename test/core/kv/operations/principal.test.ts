@@ -1,11 +1,12 @@
 import t from "tap";
+import type { Slot } from "../../../../src/core/base/ids.ts";
 import { ROTATION_GRACE_MS_MAX } from "../../../../src/core/base/limits.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
 import { invalidReason } from "../../../../src/core/kv/command.ts";
 import { leaseIdsOf } from "../../../../src/core/kv/lease-id.ts";
 import { Machine } from "../../../../src/core/kv/machine.ts";
 import { Asker, Bench, code } from "../../../framework/fixtures/test-bench.ts";
-import { command, put, testCrypto, text } from "../../../framework/fixtures/test-state.ts";
+import { batch, command, put, testCrypto, text } from "../../../framework/fixtures/test-state.ts";
 
 const verifier = (seed: number): Uint8Array => new Uint8Array(32).fill(seed);
 const create = (id: string, seed = 1, prefix = ""): Operation => {
@@ -122,4 +123,28 @@ t.test("a lease keeps etcd's id when its owner is created again", async (t) => {
     expiresMs: 1000,
     wideLeaseId: "-1",
   });
+});
+
+t.test("a principal expires by cluster time or by the wall clock, whichever comes first", async (t) => {
+  const change = {
+    kind: "add-expiring-principal",
+    id: "job",
+    role: "admin",
+    prefix: text(""),
+    grants: [],
+    verifier: verifier(1),
+    passwordHash: "",
+    ttlMs: 1000,
+  } as const;
+  const existsAt = (stampMs: number, wallMs: number): boolean => {
+    const asker = new Asker();
+    asker.askUpgraded({ kind: "change-access", change }, undefined, 50_000);
+    asker.askUpgraded(rotate("job", 2, 0), undefined, 50_000);
+    // As after a restart, or a restore.
+    const { state, slot } = asker.bench;
+    const machine = new Machine(state, state.recovered(), testCrypto);
+    machine.apply(slot as Slot, { ...batch(stampMs), wallMs });
+    return machine.principals.get("job") !== undefined;
+  };
+  t.same([existsAt(999, 50_999), existsAt(1000, 1), existsAt(1, 51_000)], [true, false, false]);
 });

@@ -6,6 +6,7 @@ import { packetsIn } from "../../../../src/core/transport/packets/joined-packets
 import { PACKET_TYPE, writeHeader } from "../../../../src/core/transport/packets/packet.ts";
 import { ChecksumProtection, type Protection } from "../../../../src/core/transport/packets/protection.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
+import { SystemRandom } from "../../../../src/system/io/system-random.ts";
 import { indexOf, LossyWorld, numbered } from "../../../framework/simulation/lossy-world.ts";
 
 const crypto = new SystemCrypto();
@@ -46,6 +47,39 @@ t.test("a value that holds a capture of its own link is not taken for joined pac
   const packets = [packet(plain, 1200, capture), packet(plain, 1200, capture)];
   t.strictSame(split(packets), packets);
   t.strictSame(split(packets.slice(1)), packets.slice(1));
+});
+
+t.test("a hello that is joined to a data packet is dropped", async (t) => {
+  const sent: Uint8Array[] = [];
+  let hellos = 0;
+  const endpoint = () =>
+    new Endpoint(
+      {
+        receiveBufferBytes: 2 ** 20,
+        linksMax: 1,
+        messageBytesMax: 1000,
+        isSameHost: () => false,
+        idleTimeoutMs: 1000,
+      },
+      {
+        crypto,
+        random: new SystemRandom(),
+        transmit: (_to, datagram) => sent.push(datagram.slice()),
+        handler: {
+          judge: () => ({ kind: "ignore", count: hellos++ }),
+          onUp() {},
+          onPayload() {},
+          onDown() {},
+        },
+      },
+    );
+  const [client, node, address] = [endpoint(), endpoint(), { host: "127.0.0.1", port: 1 }];
+  client.connect(address, new Uint8Array(0), 0);
+  client.flush(0);
+  node.receive(Buffer.concat([packet(plain, 1200), sent[0]!]), address, 0);
+  t.equal(hellos, 0);
+  node.receive(sent[0]!, address, 0);
+  t.equal(hellos, 1);
 });
 
 for (const loss of [0, 0.02])

@@ -6,6 +6,7 @@ import { NOBODY, slot } from "../../../../src/core/base/ids.ts";
 import { Principals } from "../../../../src/core/kv/access/principals.ts";
 import { principalsFile } from "../../../../src/node/daemon/principals-file.ts";
 import { KnownPrincipals, PrincipalsCopy } from "../../../../src/node/runtime/keys/known-principals.ts";
+import { tempDirectory } from "../../../framework/scope.ts";
 
 const ADA = { role: "admin", prefix: new Uint8Array(), verifier: new Uint8Array(32).fill(1) } as const;
 const WEB = {
@@ -48,7 +49,7 @@ class Life {
       time: { timeMs: 0 },
       consensus: { view: { end: slot(1), chosen: slot(1), leader: NOBODY } },
     };
-    this.known = new KnownPrincipals(FIRST_ADMIN, home, this.copy);
+    this.known = new KnownPrincipals(FIRST_ADMIN, home, this.copy, { wallMs: () => this.nowMs });
   }
 
   /** A second later. */
@@ -130,4 +131,21 @@ t.test("a failed write is retried after a minute", async (t) => {
   t.same(life.lines, ["principals_not_written"]);
   life.tick();
   t.equal(life.lines.length, 2);
+});
+
+t.test("a key expires without a leader, and is not in the copy", async (t) => {
+  const life = new Life(tempDirectory(t));
+  const principal = {
+    role: "admin",
+    prefix: new Uint8Array(0),
+    verifier: FIRST_ADMIN.verifier,
+    former: undefined,
+  } as const;
+  life.table?.set("job", { ...principal, expires: { timeMs: 5000, wallMs: 5000 } });
+  life.tick();
+  t.ok(life.known.get("job"));
+  life.nowMs = 5000;
+  t.same(life.known.keysOf("job"), []);
+  life.table = undefined;
+  t.equal(life.known.get("job"), undefined);
 });

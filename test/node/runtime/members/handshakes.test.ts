@@ -58,11 +58,14 @@ t.test("the alarm about a member ends with its removal", async (t) => {
   t.same(alarms.texts, []);
 });
 
+const FROM = { host: "127.0.0.1", port: 7402 };
+
 t.test("a malformed hello is counted, and gets no answer", async (t) => {
   const counted: string[] = [];
   const context = fakeContext({ counters: { add: (name) => void counted.push(name) } });
   const verdict = new Handshakes({ ...context, ...UNENCRYPTED }, {} as PeerLinks, context).judge(
     Uint8Array.of(255),
+    FROM,
     {
       kind: "node",
       key: new Uint8Array(32),
@@ -86,8 +89,29 @@ t.test("a refused hello raises no alarm, because it may be a replay", async (t) 
   };
   const witness = { witnessPromised: 0, witnessAccepted: 0, witnessEnd: 0, groupWitnesses: [] };
   const hello = encodeHello({ kind: "peer", ...ids, ...witness, startCount: 1, isCopy: false });
-  const verdict = new Handshakes({ ...context, ...UNENCRYPTED }, peers as PeerLinks, context).judge(hello, {
-    kind: "unproven",
-  });
+  const verdict = new Handshakes({ ...context, ...UNENCRYPTED }, peers as PeerLinks, context).judge(
+    hello,
+    FROM,
+    {
+      kind: "unproven",
+    },
+  );
   t.same([verdict.kind, alarms.texts], ["refuse", []]);
+});
+
+t.test("a relayed client is neither a member nor a holder of a node's key", async (t) => {
+  const context = fakeContext({ roster: new Roster({}, membershipOf(3)) });
+  const key = new Uint8Array(32);
+  const peers: Partial<PeerLinks> = { judge: () => ({ kind: "stranger" }) };
+  const handshakes = new Handshakes({ ...context, ...UNENCRYPTED }, peers as PeerLinks, context);
+  const ids = { clusterId: key, node: n(2), incarnation: new Uint8Array(16), nonce: new Uint8Array(8) };
+  const witness = { witnessPromised: 0, witnessAccepted: 0, witnessEnd: 0, groupWitnesses: [] };
+  const ofPeer = encodeHello({ kind: "peer", ...ids, ...witness, startCount: 1, isCopy: false });
+  const ofClient = encodeHello({ kind: "client", clusterId: new Uint8Array(0) });
+  const verdicts = (from: typeof FROM & { client?: string }) => [
+    handshakes.judge(ofPeer, from, { kind: "unproven" }).kind,
+    handshakes.judge(ofClient, from, { kind: "node", key, clusterKey: key }).kind,
+  ];
+  t.same(verdicts({ ...FROM, client: "127.0.0.1" }), ["refuse", "refuse"]);
+  t.same(verdicts(FROM), ["ignore", "ignore"], "over UDP, both get as far as the check of their identity");
 });

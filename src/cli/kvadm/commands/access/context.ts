@@ -20,7 +20,7 @@ export const contextCommand: Command = {
   commands: [
     {
       usage: "add <name>",
-      describe: "save --endpoints and --key-file, replacing any context of that name",
+      describe: "save --endpoints, --key-file and --ca-file, replacing any context of that name",
       positionals: NAME,
       options: ifMissingOption("an identical context exists; fail if it differs"),
       examples: [
@@ -57,10 +57,12 @@ async function add(run: Run): Promise<Result> {
   await endpointsOf({ ...run, args: args.with("endpoints", endpoints) });
   const file = args.optionalText("key-file") ?? (terminal.environment["KVD_KEY_FILE"] || undefined);
   if (file !== undefined) readKeyFile(file);
-  const context = { name, endpoints, keyFile: file && resolve(file) };
+  const ca = args.optionalText("ca-file") ?? (terminal.environment["KVD_CA_FILE"] || undefined);
+  const context = { name, endpoints, keyFile: file && resolve(file), caFile: ca && resolve(ca) };
   const { current, all } = await readContexts(terminal);
   const former = all.find((one) => one.name === name);
-  const changed = former?.endpoints !== endpoints || former.keyFile !== context.keyFile;
+  const changed =
+    former?.endpoints !== endpoints || former.keyFile !== context.keyFile || former.caFile !== context.caFile;
   if (changed && former !== undefined && args.flag("if-missing"))
     throw differs(
       `the context ${name} has different endpoints or a different key file: omit --if-missing to replace it`,
@@ -122,6 +124,12 @@ function rowOf({ name, endpoints, keyFile }: Context, current: Contexts["current
   return [name, name === current ? "*" : "-", endpoints, keyFile ?? "-"];
 }
 
-function jsonContext({ name, endpoints, keyFile }: Context, current: Contexts["current"]) {
-  return { name, endpoints: endpoints.split(","), key_file: keyFile ?? null, used: name === current };
+function jsonContext({ name, endpoints, keyFile, caFile }: Context, current: Contexts["current"]) {
+  return {
+    name,
+    endpoints: endpoints.split(","),
+    key_file: keyFile ?? null,
+    ...(caFile && { ca_file: caFile }),
+    used: name === current,
+  };
 }

@@ -1,13 +1,14 @@
 import type { Client } from "../../../../client/client.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
+import { TTL_MS_MAX, TTL_MS_MIN } from "../../../../core/base/limits.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { furtherAccessText, type OwnRights } from "../../../../core/kv/access/access-change.ts";
 import { passwordTagOf } from "../../../../core/kv/access/certified.ts";
-import { effectiveGrants, isWritingRole } from "../../../../core/kv/access/principal.ts";
+import { effectiveGrants, isPermanentAdmin, isWritingRole } from "../../../../core/kv/access/principal.ts";
 import { invalidIdReason, principalNotFound } from "../../../../core/kv/operations/principal.ts";
 import type { PrincipalItem } from "../../../../core/wire/reply-messages.ts";
 import { SystemRandom } from "../../../../system/io/system-random.ts";
-import { showDuration } from "../../../../system/text/duration.ts";
+import { parseDuration, showDuration } from "../../../../system/text/duration.ts";
 import { jsonBytes, showKey } from "../../../../system/text/key-text.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { tableText } from "../../../shared/program/output.ts";
@@ -48,6 +49,7 @@ export const keyCommand: Command = {
         ...DATA_DIR,
         id: { type: "string", describe: "a name such as web or db1.example.org [random]" },
         ...RIGHTS_OPTIONS,
+        ttl: { type: "string", describe: "remove the principal after this time: 30m, 12h, 90d [never]" },
         format: FORMAT,
         out: {
           type: "string",
@@ -62,6 +64,7 @@ export const keyCommand: Command = {
         ["$0 key create --id shop --prefix cart/ --prefix stock/ --read conf/", "allow several prefixes"],
         ["$0 key create --id nightly --role backup --out nightly.key", "for a backup job"],
         ["$0 key create --id deploy --out deploy.key", "write the token to a file"],
+        ["$0 key create --prefix app/ --ttl 1h", "for one CI job"],
         ["$0 key create --id k8s --cert k8s.pem", "for an application that authenticates with a certificate"],
       ],
       run: create,
@@ -126,7 +129,8 @@ export const keyCommand: Command = {
     {
       usage: "revoke <id>",
       describe: "revoke a principal's access",
-      details: "Exits with code 1 if the principal does not exist.",
+      details:
+        "Names the keys that it created, which stay valid. Exits with code 1 if the principal does not exist.",
       positionals: ID,
       run: revoke,
     },
@@ -141,14 +145,25 @@ async function create(run: Run): Promise<Result> {
   if (invalid !== undefined) throw new KvdError(invalid);
   const { role, prefix, grants } = wantedRights(run);
   const passwordHash = (await wantedPasswordHash(run)) ?? "";
-  const tell = (client: Client, verifier: Uint8Array) =>
-    grants.length === 0 && passwordHash === ""
+  const ttl = run.args.optionalText("ttl");
+  const ttlMs =
+    ttl === undefined ? undefined : parseDuration(ttl, "--ttl", { msMin: TTL_MS_MIN, msMax: TTL_MS_MAX });
+  const tell = (client: Client, verifier: Uint8Array) => {
+    const principal = { id, role, prefix, grants, verifier, passwordHash };
+    if (ttlMs !== undefined)
+      return client.changeAccess({ kind: "add-expiring-principal", ...principal, ttlMs });
+    return grants.length === 0 && passwordHash === ""
       ? client.createPrincipal(id, { role, prefix, verifier })
-      : client.changeAccess({ kind: "add-principal", id, role, prefix, grants, verifier, passwordHash });
+      : client.changeAccess({ kind: "add-principal", ...principal });
+  };
   const issue = () => issueKey(run, { id, isRepeatable: false, verb: "created" }, tell);
   // An update of a revoked principal with this ID may still be running.
   if (!ifMissing) return run.args.has("id") ? withKeyLock(run, id, issue) : issue();
-  return ensureKey(run, { id, role, prefix, grants, hasPassword: passwordHash !== "" }, tell);
+  return ensureKey(
+    run,
+    { id, role, prefix, grants, hasPassword: passwordHash !== "", expires: ttl !== undefined },
+    tell,
+  );
 }
 
 async function update(run: Run): Promise<Result> {
@@ -209,25 +224,29 @@ async function principalOf(client: Client, id: string): Promise<PrincipalItem> {
 
 async function revoke(run: Run): Promise<Result> {
   const id = run.args.text("id");
-  const { servedBy } = await withClient(run, async (client) => {
-    if (await isEncrypted(run)) await refuseLastAdmin(client, id);
-    return client.revokePrincipal(id);
+  const { servedBy, principals } = await withClient(run, async (client) => {
+    const before = await client.principals();
+    if (await isEncrypted(run)) refuseLastAdmin(before.principals, id);
+    const revoked = await client.revokePrincipal(id);
+    // It may have created another key meanwhile. An admin that has revoked itself can no longer ask.
+    return { ...(await client.principals().catch(() => before)), ...revoked };
   });
+  const created = principals.filter(({ creator }) => creator === id).map((one) => one.id);
+  const note = `kvadm: ${id} created these keys, which stay valid until you revoke them: ${created.join(", ")}\n`;
   return {
     kind: "key",
-    json: { id, revoked: true, served_by: servedBy, changed: true },
-    text: `${id}  revoked\n`,
+    json: { id, revoked: true, created, served_by: servedBy, changed: true },
+    text: [`${id}  revoked\n`, created.length === 0 ? "" : { note }],
   };
 }
 
 /** An encrypted cluster without an admin can never change its keys or members again. */
-async function refuseLastAdmin(client: Client, id: string): Promise<void> {
-  const { principals } = await client.principals();
-  const admins = principals.filter(({ role, prefix }) => role === "admin" && prefix.length === 0);
+function refuseLastAdmin(principals: readonly PrincipalItem[], id: string): void {
+  const admins = principals.filter((one) => isPermanentAdmin({ ...one, expires: one.expiresMs }));
   if (admins.length !== 1 || admins[0]?.id !== id) return;
   throw new ProgramError(
     `${id} is the last admin, and the cluster cannot be managed without one: ` +
-      `run 'kvadm key create --role admin' first, or replace its secret with 'kvadm key rotate ${id}'`,
+      `run 'kvadm key create --role admin' without --ttl first, or replace its secret with 'kvadm key rotate ${id}'`,
     { reason: "unsafe", code: "unsafe" },
   );
 }
@@ -248,7 +267,7 @@ function randomId(): string {
 
 /** The last column appears only if a principal needs it. */
 function tableOf(run: Run, principals: readonly PrincipalItem[]): ReturnType<typeof tableText> {
-  const head = ["ID", "ROLE", "PREFIX", "GRACE", "FORMAT"];
+  const head = ["ID", "ROLE", "PREFIX", "GRACE", "FORMAT", "EXPIRES", "CREATOR"];
   if (!principals.some(furtherAccessText)) return tableText(run, head, principals.map(rowOf));
   return tableText(
     run,
@@ -257,13 +276,22 @@ function tableOf(run: Run, principals: readonly PrincipalItem[]): ReturnType<typ
   );
 }
 
-function rowOf({ id, role, prefix, graceLeftMs, format }: PrincipalItem): readonly string[] {
+function rowOf({
+  id,
+  role,
+  prefix,
+  graceLeftMs,
+  format,
+  expiresMs,
+  creator = "-",
+}: PrincipalItem): readonly string[] {
   const grace = graceLeftMs === undefined ? "-" : showDuration(graceLeftMs);
-  return [id, role, prefix.length === 0 ? "-" : showKey(prefix), grace, String(format)];
+  const expires = expiresMs === undefined ? "-" : new Date(expiresMs).toISOString().replace(/\.\d+/, "");
+  return [id, role, prefix.length === 0 ? "-" : showKey(prefix), grace, String(format), expires, creator];
 }
 
 function jsonPrincipal(principal: PrincipalItem): Json {
-  const { id, role, prefix, graceLeftMs, format, grants, roles, passwordTag } = principal;
+  const { id, role, prefix, graceLeftMs, format, grants, roles, passwordTag, expiresMs, creator } = principal;
   const grace = graceLeftMs === undefined ? {} : { grace_left_ms: graceLeftMs };
   return {
     id,
@@ -271,6 +299,8 @@ function jsonPrincipal(principal: PrincipalItem): Json {
     ...jsonBytes("prefix", prefix),
     ...grace,
     format,
+    ...(expiresMs && { expires: new Date(expiresMs).toISOString() }),
+    ...(creator && { creator }),
     ...(grants && {
       // Scripts look for the grants that they made, and audits for access to all keys.
       grants: [...new Set([...grants, ...effectiveGrants(principal)])].map(({ access, start, end }) => ({

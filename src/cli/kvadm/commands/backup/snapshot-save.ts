@@ -2,6 +2,7 @@ import { tmpdir } from "node:os";
 import { dirname } from "node:path";
 import { toHex } from "../../../../core/base/bytes.ts";
 import { localError, ProgramError, usageError } from "../../../../core/base/program-error.ts";
+import { isUrl } from "../../../../core/base/text/endpoint-text.ts";
 import { WholeFile } from "../../../../system/files/whole-file.ts";
 import { parseDuration } from "../../../../system/text/duration.ts";
 import { refuseUrl } from "../../../../tools/backup/format/backup-directory.ts";
@@ -76,10 +77,11 @@ async function save(run: Run): Promise<Result> {
   return resultOf(file, await saving.catch((error: unknown) => Promise.reject(snapshotProblem(error, file))));
 }
 
-/** Calls `use` with the selected cluster. If only one endpoint is given, snapshots are fetched from it. */
+/** Calls `use` with the selected cluster. If only one UDP endpoint is given, snapshots are fetched from it. */
 export async function withSource<Value>(run: Run, use: (source: Source) => Promise<Value>): Promise<Value> {
   const named = run.args.has("endpoints") ? await endpointsOf(run) : [];
-  const sender = named.length === 1 ? named[0] : undefined;
+  // A URL may lead to another node after each reconnection.
+  const sender = named.length === 1 ? named.find(({ host }) => !isUrl(host)) : undefined;
   const timeouts = { timeoutMs: timeoutOf(run), chunkTimeoutMs: timeoutOf(run, CHUNK_TIMEOUT_MS) };
   return withClient(run, (client) => use({ client, sender, ...timeouts }));
 }
