@@ -104,7 +104,7 @@ async function chunksOf(entries, { checks, ...options }) {
       ]),
     ),
     platform: "node",
-    external: [...Object.keys(PROTOBUF), "ws"],
+    external: [...Object.keys(PROTOBUF), "ws", "proxy-from-env"],
     resolve: { symlinks: false },
     // yargs uses `import.meta.resolve` only for configuration files, which these programs do not give it.
     checks: { emptyImportMeta: false, bundlerTimings: false, ...checks },

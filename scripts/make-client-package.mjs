@@ -23,7 +23,7 @@ async function writeCommonJs(entry) {
   await build({
     input: `./${entry}.js`,
     platform: "node",
-    external: /^(?:protobufjs|ws$)/,
+    external: /^(?:protobufjs|proxy-from-env$|ws$)/,
     output: {
       file: `commonjs/${entry}.js`,
       format: "cjs",
@@ -62,7 +62,9 @@ const manifest = {
   types: `./commonjs/${ENTRY}.d.ts`,
   exports: { ".": JSON.parse(JSON.stringify(kvd.exports["./client"]).replaceAll("./build/", "./")) },
   // The library also uses koffi and sodium-native if the program has them, but it needs no native code.
-  dependencies: { protobufjs: kvd.dependencies.protobufjs, ws: kvd.dependencies.ws },
+  dependencies: Object.fromEntries(
+    ["protobufjs", "proxy-from-env", "ws"].map((name) => [name, kvd.dependencies[name]]),
+  ),
 };
 
 const code = reachable(".js");

@@ -3,10 +3,13 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import t, { type Test } from "tap";
+import { WebSocketServer } from "ws";
 import { KVCLI } from "../../src/cli/kvcli.ts";
+import { openClient } from "../../src/client/open.ts";
 import { text } from "../../src/client/text.ts";
 import { Balancer } from "../framework/clusters/balancer.ts";
 import { startCluster } from "../framework/clusters/test-cluster.ts";
+import { PATIENT } from "../framework/clusters/with-cluster.ts";
 import { runProgram } from "../framework/processes/programs.ts";
 import { runWith } from "../framework/processes/run-at.ts";
 import { until } from "../framework/until.ts";
@@ -82,6 +85,34 @@ await t.test("a slow path carries each byte about once, and shows no value or se
     t.ok(bytes.length < 2 * value.length, `${bytes.length} bytes`);
     t.notOk(bytes.includes("top secret") || bytes.includes(secret));
   }
+});
+
+await t.test("a gateway whose node is frozen still leads to the others", async (t) => {
+  const { servedBy } = await (await cluster.client()).put("frozen", "1");
+  const { id, url } = cluster.list().find(({ id }) => id !== servedBy)!;
+  cluster.pause(id);
+  t.teardown(() => cluster.resume(id));
+  t.match(await cluster.kvcli("get", "frozen", "-E", url), { status: 0 });
+});
+
+await t.test("the members may arrive in one piece with the upgrade", async (t) => {
+  const sockets = new WebSocketServer({ noServer: true });
+  const server = createServer().on("upgrade", (request, stream, head) => {
+    stream.cork();
+    sockets.handleUpgrade(request, stream, head, (socket) => {
+      socket.send('[{"id":1,"endpoint":"10.0.0.1:7400"}]');
+      socket.on("message", () => server.emit("hello"));
+    });
+    stream.uncork();
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.teardown(() => server.close());
+  const client = await openClient({
+    endpoints: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+  });
+  client.get("a", PATIENT).catch(() => {});
+  t.ok(await once(server, "hello"));
+  client.close();
 });
 
 await t.test("the next URL takes over from one that is down", async (t) => {

@@ -12,7 +12,7 @@ const FLAG = /(?<![\w-])--(?!this\.)[a-z][a-z-]+/g;
 /** The flags that a file of src/tools names all the same, and why. */
 const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   // The library and the programs share this error, and it ends up inside a timeout's message.
-  "src/system/io/relay-network.ts": ["--ca-file"],
+  "src/system/io/web-socket.ts": ["--ca-file"],
   // These are flags of etcd and its tools.
   "import/document-entries.ts": ["--keys-only"],
   "migration/snapshot/etcd-access.ts": ["--client-crl-file"],

@@ -97,9 +97,10 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "src/system/io/memory-usage.ts": { parts: [], outside: ["node:v8"] },
       "src/system/io/private-file.ts": { parts: [], outside: ["node:fs"] },
       "src/system/io/open-system.ts": { parts: [], outside: ["node:fs"] },
-      "src/system/io/relay-network.ts": {
-        parts: ["transport"],
-        outside: ["ws", "node:http", "node:https", "node:tls"],
+      "src/system/io/relay-network.ts": { parts: ["transport"], outside: ["ws", "node:tls"] },
+      "src/system/io/web-socket.ts": {
+        parts: [],
+        outside: ["ws", "proxy-from-env", "node:http", "node:https", "node:tls"],
       },
       "src/system/io/spent-buffers.ts": { parts: [], outside: ["node:v8"] },
       "src/system/io/system-timers.ts": { parts: [], outside: ["node:fs"] },

@@ -10,13 +10,11 @@ export const RELAY_MESSAGE_BYTES_MAX = ID_BYTES + DATAGRAM_BYTES_MAX;
 /** Each side drops datagrams while this much waits for the stream. It holds the windows of several links. */
 export const RELAY_BACKLOG_BYTES_MAX = 2 * 2 ** 20;
 
-/** The first message of a connection. It is sent again when it changes. */
-export interface RelayedMembers {
-  /** The id of the gateway's own node. */
-  readonly own: number;
-  /** Each with the `HOST:PORT` by which the nodes name it to clients. */
-  readonly members: readonly { readonly id: number; readonly endpoint: string }[];
-}
+/**
+ * The first message of a connection, which is sent again when it changes. Each member has the `HOST:PORT` by which the nodes name it
+ * to clients. The gateway's own node comes first.
+ */
+export type RelayedMembers = readonly { readonly id: number; readonly endpoint: string }[];
 
 export function encodeRelayed(id: number, datagram: Uint8Array): Uint8Array {
   const message = new Uint8Array(ID_BYTES + datagram.length);

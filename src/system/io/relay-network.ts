@@ -1,7 +1,5 @@
-import { Agent as HttpAgent, type IncomingMessage } from "node:http";
-import { Agent as HttpsAgent } from "node:https";
 import { getCACertificates } from "node:tls";
-import { WebSocket } from "ws";
+import type { WebSocket } from "ws";
 import type { Address, DatagramHandler, Network, StreamState, Timer } from "../../core/base/seams.ts";
 import { formatEndpoint, isLoopback, isUrl, parseEndpoint } from "../../core/base/text/endpoint-text.ts";
 import {
@@ -13,27 +11,26 @@ import {
   type RelayedMembers,
 } from "../../core/transport/relay-messages.ts";
 import { SystemTimers } from "./system-timers.ts";
+import { openWebSocket } from "./web-socket.ts";
 
 /** The time between two attempts to connect. A pending one goes on, because a distant proxy may only be slow. */
 const ATTEMPT_MS = { afterFailure: 50, besidePending: 500, max: 10_000 };
 /** A connection that delivers nothing for this long after a ping is replaced. */
 const SILENCE_MS = 3_000;
 const PING_MS = 100;
-/** Only hellos wait for a connection, and the transport repeats them. */
-const WAITING_MAX = 8;
-
-const NOT_FOUND = "use the URL of a node's HTTP port, which is 7480 by default, and kvd 0.14.0 or later";
+const CLOSED = "the connection was closed";
 
 interface Connection {
   readonly socket: WebSocket;
-  readonly own: number;
+  /** The gateway's own node comes first. */
   readonly byId: ReadonlyMap<number, Address>;
   readonly byEndpoint: ReadonlyMap<string, number>;
 }
 
 /**
  * Carries a client's datagrams over a WebSocket to a gateway, which relays them to the members. It connects when there is
- * something to send, and tries its URLs in turn. As a destination, a URL stands for the gateway's own node.
+ * something to send, and tries its URLs in turn. As a destination, a URL stands for the gateway's own node, or for the
+ * others in turn while no member answers.
  */
 export class RelayNetwork implements Network, StreamState {
   readonly receiveBufferBytes = 2 * RELAY_BACKLOG_BYTES_MAX;
@@ -42,17 +39,21 @@ export class RelayNetwork implements Network, StreamState {
   readonly stream: StreamState = this;
   readonly #urls: readonly string[];
   readonly #ca: string[] | undefined;
+  readonly #timers = new SystemTimers();
   readonly #attempts = new Set<WebSocket>();
   /** By URL. */
   readonly #problems = new Map<string, string>();
   readonly #onLost = new Set<() => void>();
   #connection: Connection | undefined;
   #handler: DatagramHandler | undefined;
-  #waiting: (readonly [Address, Uint8Array])[] = [];
-  #attempted = { count: 0, atMs: Number.NEGATIVE_INFINITY };
+  /** The last datagram for each endpoint. Only hellos wait for a connection, and the transport repeats them. */
+  readonly #waiting = new Map<string, readonly [Address, Uint8Array]>();
+  readonly #attempted = { count: 0, atMs: Number.NEGATIVE_INFINITY };
   #ping: { readonly sentMs: number; readonly timer: Timer } | undefined;
   #pong = { tookMs: 0, atMs: 0 };
   #heardMs = 0;
+  /** The datagrams for a URL since a member was last heard. */
+  #unanswered = 0;
   #isClosed = false;
 
   /** Without `ca`, it trusts the CAs of Node and of the system. */
@@ -74,20 +75,25 @@ export class RelayNetwork implements Network, StreamState {
 
   /** Whether the gateway reaches this member within its host, where large datagrams are safe. */
   isBesideGateway(address: Address): boolean {
-    return isLoopback(address) || this.#idOf(address) === this.#connection?.own;
+    const [own] = this.#connection?.byId.values() ?? [];
+    return isLoopback(address) || address === own;
   }
 
   send(to: Address, datagram: Uint8Array): void {
     if (this.#connection === undefined) {
-      this.#waiting = [...this.#waiting.slice(1 - WAITING_MAX), [to, datagram.slice()]];
+      this.#waiting.set(formatEndpoint(to), [to, datagram.slice()]);
       return this.#connect();
     }
-    const [{ socket }, id] = [this.#connection, this.#idOf(to)];
+    const { socket, byId, byEndpoint } = this.#connection;
+    // The own node gets two hellos, because the second may be due just after the connection has opened.
+    const id = isUrl(to.host)
+      ? [...byId.keys()][Math.max(0, this.#unanswered++ - 1) % byId.size]
+      : byEndpoint.get(formatEndpoint(to));
     if (id !== undefined && socket.bufferedAmount < RELAY_BACKLOG_BYTES_MAX)
       socket.send(encodeRelayed(id, datagram));
     if (this.#ping !== undefined || performance.now() - this.#pong.atMs < PING_MS) return;
     socket.ping();
-    const timer = new SystemTimers().every(SILENCE_MS, () => this.#checkSilence(socket));
+    const timer = this.#timers.every(SILENCE_MS, () => this.#checkSilence(socket));
     this.#ping = { sentMs: performance.now(), timer };
   }
 
@@ -104,13 +110,12 @@ export class RelayNetwork implements Network, StreamState {
   close(): void {
     this.#isClosed = true;
     this.#connection?.socket.terminate();
-    for (const socket of this.#attempts) socket.terminate();
+    this.#endAttempts();
   }
 
-  #idOf(address: Address): number | undefined {
-    return isUrl(address.host)
-      ? this.#connection?.own
-      : this.#connection?.byEndpoint.get(formatEndpoint(address));
+  #endAttempts(): void {
+    for (const socket of this.#attempts) socket.terminate();
+    this.#attempts.clear();
   }
 
   /** After a pause of this process, the answer may still be unread. */
@@ -119,22 +124,34 @@ export class RelayNetwork implements Network, StreamState {
   }
 
   #connect(): void {
-    const { count, atMs } = this.#attempted;
     const pauseMs =
       this.#attempts.size === 0 ? ATTEMPT_MS.afterFailure : ATTEMPT_MS.besidePending * this.#attempts.size;
-    if (this.#isClosed || performance.now() - atMs < pauseMs) return;
-    this.#attempted = { count: count + 1, atMs: performance.now() };
-    const url = this.#urls[count % this.#urls.length] as string;
-    const socket = openSocket(new URL(url + RELAY_PATH), this.#ca);
-    this.#attempts.add(socket);
+    if (performance.now() - this.#attempted.atMs >= pauseMs) this.#attempt();
+  }
+
+  #attempt(): void {
+    if (this.#isClosed) return;
+    const url = this.#urls[this.#attempted.count++ % this.#urls.length] as string;
+    this.#attempted.atMs = performance.now();
     const fail = (problem: string): void => {
-      if (this.#attempts.delete(socket)) this.#problems.set(url, problem);
+      if (!this.#attempts.delete(socket)) return;
+      // A server's words must not control the user's terminal.
+      this.#problems.set(url, problem.replaceAll(/\p{Cc}/gu, " "));
       socket.terminate();
+      if (this.#attempted.count % this.#urls.length !== 0) this.#attempt();
     };
+    const socket = openWebSocket(
+      new URL(url + RELAY_PATH),
+      { ca: this.#ca, maxPayload: RELAY_MESSAGE_BYTES_MAX },
+      fail,
+    );
+    const limit = this.#timers.after(ATTEMPT_MS.max, () => fail("it does not answer"));
+    this.#attempts.add(socket);
     socket
-      .on("upgrade", (response) => response.socket.on("data", () => (this.#heardMs = performance.now())))
-      .on("unexpected-response", async (_request, response) => fail(await refusalText(response)))
-      .on("error", (error) => fail(errorText(error)))
+      // A listener that came before the library's own would take the first bytes away from it.
+      .on("upgrade", ({ socket: stream }) =>
+        socket.once("open", () => stream.on("data", () => (this.#heardMs = performance.now()))),
+      )
       .on("message", (message: Buffer, isBinary) => {
         if (isBinary) return this.#onRelayed(message);
         const members = membersIn(message);
@@ -142,21 +159,29 @@ export class RelayNetwork implements Network, StreamState {
         else this.#onMembers({ socket, ...members });
       })
       .on("pong", () => this.#endPing())
-      .on("close", () => this.#onClosed(socket, url));
+      .on("close", () => {
+        limit.cancel();
+        fail(CLOSED);
+        if (this.#connection?.socket === socket) this.#onClosed(url);
+      });
   }
 
   #onMembers(connection: Connection): void {
     if (!this.#attempts.delete(connection.socket) && this.#connection?.socket !== connection.socket) return;
     this.#connection = connection;
-    for (const socket of this.#attempts) socket.terminate();
-    this.#attempts.clear();
-    for (const [to, datagram] of this.#waiting.splice(0)) this.send(to, datagram);
+    this.#endAttempts();
+    this.#unanswered = 0;
+    const waiting = [...this.#waiting.values()];
+    this.#waiting.clear();
+    for (const [to, datagram] of waiting) this.send(to, datagram);
   }
 
   #onRelayed(message: Uint8Array): void {
     const [id, datagram] = decodeRelayed(message);
     const from = this.#connection?.byId.get(id);
-    if (from !== undefined && !this.#isClosed) this.#handler?.(datagram, from);
+    if (from === undefined || this.#isClosed) return;
+    this.#unanswered = 0;
+    this.#handler?.(datagram, from);
   }
 
   #endPing(): void {
@@ -168,10 +193,8 @@ export class RelayNetwork implements Network, StreamState {
     this.#ping = undefined;
   }
 
-  #onClosed(socket: WebSocket, url: string): void {
-    if (!this.#attempts.delete(socket) && this.#connection?.socket !== socket) return;
-    this.#problems.set(url, "the connection was closed");
-    if (this.#connection?.socket !== socket) return;
+  #onClosed(url: string): void {
+    this.#problems.set(url, CLOSED);
     this.#connection = undefined;
     this.#endPing();
     this.#pong = { tookMs: 0, atMs: 0 };
@@ -179,52 +202,13 @@ export class RelayNetwork implements Network, StreamState {
   }
 }
 
-function openSocket(url: URL, ca: string[] | undefined): WebSocket {
-  // A proxy could not reach a tunnel on this machine.
-  const isLocal = /^(?:localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname);
-  const options = isLocal ? {} : { proxyEnv: process.env };
-  return new WebSocket(url, {
-    agent: url.protocol === "https:" ? new HttpsAgent({ ...options, ca }) : new HttpAgent(options),
-    handshakeTimeout: ATTEMPT_MS.max,
-    maxPayload: RELAY_MESSAGE_BYTES_MAX,
-    perMessageDeflate: false,
-  });
-}
-
+/** The server may be any, so nothing about the message is certain. */
 function membersIn(message: Buffer): Omit<Connection, "socket"> | undefined {
   try {
-    const { own, members }: RelayedMembers = JSON.parse(message.toString());
-    const byId = new Map(members.map(({ id, endpoint }) => [id, parseEndpoint(endpoint) as Address]));
-    return { own, byId, byEndpoint: new Map(members.map(({ id, endpoint }) => [endpoint, id])) };
+    const members: RelayedMembers = JSON.parse(message.toString());
+    const byId = new Map(members.map(({ id, endpoint }) => [Number(id), parseEndpoint(endpoint) as Address]));
+    return { byId, byEndpoint: new Map([...byId].map(([id, address]) => [formatEndpoint(address), id])) };
   } catch {
     return undefined;
   }
-}
-
-/** A gateway says why in a short problem document. Other servers have only their status. */
-async function refusalText(response: IncomingMessage): Promise<string> {
-  const { statusCode = 0, statusMessage, headers } = response;
-  const isOwn = headers["kvd-request-id"] !== undefined && statusCode !== 404;
-  const problem = isOwn
-    ? await response
-        .take(1)
-        .toArray()
-        .then(([chunk]) => JSON.parse(chunk))
-        .catch(() => undefined)
-    : undefined;
-  const advice =
-    problem?.detail ??
-    (headers.location === undefined
-      ? statusCode === 404
-        ? NOT_FOUND
-        : undefined
-      : `it redirects to ${headers.location}`);
-  return `${statusCode} ${statusMessage}${advice === undefined ? "" : `: ${advice}`}`;
-}
-
-function errorText({ code = "", message }: NodeJS.ErrnoException): string {
-  const isUntrusted = /^(?:UNABLE_TO_(?:VERIFY|GET)|(?:DEPTH_ZERO_)?SELF_SIGNED)_/.test(code);
-  if (isUntrusted)
-    return "its certificate is not from a trusted CA: name the CA's certificate with --ca-file, KVD_CA_FILE or the option caFile";
-  return code === "EPROTO" ? "it does not use TLS: try http://" : message || code;
 }

@@ -61,7 +61,7 @@ export const RELAY_MUTANTS: readonly Mutant[] = [
     apply: () =>
       override(
         hellos,
-        "relayedForm",
+        "wrapHello",
         (form) =>
           (datagram, ...rest) =>
             form(datagram, ...rest) ?? datagram,

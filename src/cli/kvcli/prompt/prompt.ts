@@ -9,7 +9,7 @@ import type { Program } from "../../shared/program/program.ts";
 import { OUTPUT_FORMATS } from "../../shared/program/result.ts";
 import { NO_CONTEXT } from "../../shared/session/cluster-access.ts";
 import type { SharedClients } from "../../shared/session/shared-clients.ts";
-import { typedAddress } from "../../shared/syntax/member-address.ts";
+import { typedEndpoint } from "../../shared/syntax/member-address.ts";
 import type { Terminal } from "../../shared/terminal/terminal.ts";
 import { PROMPT_WORDS, SCRIPT_WORDS } from "../../shared/words/built-in-words.ts";
 import { CapturedTerminal, type CaptureOptions } from "../../shared/words/captured-terminal.ts";
@@ -254,7 +254,7 @@ class Prompt {
 
   #connect(endpoints: string | undefined): void {
     if (endpoints === undefined) throw usageError("connect HOST:PORT[,HOST:PORT...]");
-    for (const endpoint of endpoints.split(",")) if (endpoint !== "") typedAddress(endpoint);
+    for (const endpoint of endpoints.split(",")) if (endpoint !== "") typedEndpoint(endpoint);
     Object.assign(this.#terminal.environment, { KVD_ENDPOINTS: endpoints, KVD_CONTEXT: NO_CONTEXT });
     this.#clients.close();
   }

@@ -5,12 +5,12 @@ import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
-import { DEFAULT_PORT, isUrl, parseUrl, URL_FORM } from "../../../core/base/text/endpoint-text.ts";
+import { DEFAULT_PORT, isUrl } from "../../../core/base/text/endpoint-text.ts";
 import { systemLookup } from "../../../system/io/system-lookup.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import type { Run, Session } from "../program/command.ts";
-import { typedAddress } from "../syntax/member-address.ts";
+import { typedEndpoint } from "../syntax/member-address.ts";
 import { accessOf, keyAdvice, keyOptionsOf } from "./cluster-access.ts";
 import { type AccessOptions, openAccess } from "./shared-clients.ts";
 
@@ -95,11 +95,7 @@ export async function endpointsOf(run: Run): Promise<readonly Address[]> {
   const addresses = text
     .split(",")
     .filter((part) => part.trim() !== "")
-    .map(
-      (part) =>
-        parseUrl(part) ??
-        typedAddress(part, `${where}: '${part}'`, part.includes("/") ? URL_FORM : "HOST:PORT"),
-    );
+    .map((part) => typedEndpoint(part, `${where}: '${part}'`));
   if (addresses.length === 0)
     throw usageError(`${where} contains no endpoint; expected HOST:PORT[,HOST:PORT...]`);
   const urls = addresses.filter(({ host }) => isUrl(host));

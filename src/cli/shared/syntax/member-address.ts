@@ -2,7 +2,13 @@ import { lookup } from "node:dns/promises";
 import { isIP, isIPv6 } from "node:net";
 import { usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
-import { formatEndpoint, isLoopback, parseEndpoint } from "../../../core/base/text/endpoint-text.ts";
+import {
+  formatEndpoint,
+  isLoopback,
+  parseEndpoint,
+  parseUrl,
+  URL_FORM,
+} from "../../../core/base/text/endpoint-text.ts";
 import { withoutLocalhost } from "../../../system/text/listen-address.ts";
 
 interface NamedAddress {
@@ -16,6 +22,11 @@ export function typedAddress(text: string, typed = `'${text}'`, form = "HOST:POR
   if (address !== undefined) return address;
   const advice = isIPv6(text.trim()) ? ": an IPv6 address needs brackets, as in [::1]:7400" : "";
   throw usageError(`${typed} is not ${form}${advice}`);
+}
+
+/** Like `typedAddress`, for a client, which can also use a URL. */
+export function typedEndpoint(text: string, typed?: string): Address {
+  return parseUrl(text) ?? typedAddress(text, typed, text.includes("/") ? URL_FORM : "HOST:PORT");
 }
 
 /**

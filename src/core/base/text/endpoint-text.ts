@@ -11,7 +11,7 @@ export function invalidAddressReason(address: unknown): string | undefined {
   if (typeof address !== "object" || address === null) return form;
   const { host, port } = address as Readonly<Record<string, unknown>>;
   if (typeof host !== "string" || host === "") return form;
-  if (isUrl(host) && port === 0) return undefined;
+  if (port === 0 && parseUrl(host)?.host === host) return undefined;
   const isPort = typeof port === "number" && Number.isInteger(port) && port >= 1 && port <= 65_535;
   return isPort ? undefined : `the port of ${host} must be an integer from 1 to 65535`;
 }
@@ -57,5 +57,5 @@ export function parseUrl(text: string): Address | undefined {
   const url = /^https?:\/\/[^\s@?#/]+[^\s?#]*$/i.test(text.trim()) ? URL.parse(text) : null;
   return url === null || url.username !== "" || url.password !== ""
     ? undefined
-    : { host: url.href.replace(/\/+$/, ""), port: 0 };
+    : { host: url.href.replace(/(?:\/v1\/relay)?\/*$/, ""), port: 0 };
 }

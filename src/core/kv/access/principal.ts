@@ -1,3 +1,4 @@
+import type { Clock } from "../../base/seams.ts";
 import { listOf, struct, TEXT } from "../../base/shape.ts";
 import { isKeyless } from "../../base/verifier.ts";
 import { GRANTS, type Grant, prefixGrant } from "./grants.ts";
@@ -57,6 +58,15 @@ export interface KeyExpiry {
 
 export function hasExpired(expires: KeyExpiry | undefined, timeMs: number, wallMs: number): boolean {
   return expires !== undefined && (timeMs >= expires.timeMs || wallMs >= expires.wallMs);
+}
+
+/** Only a leader can remove an expired principal, so each node checks for itself too. */
+export function unlessExpired(
+  principal: Principal | undefined,
+  timeMs: number,
+  clock: Pick<Clock, "wallMs">,
+): Principal | undefined {
+  return principal?.expires && hasExpired(principal.expires, timeMs, clock.wallMs()) ? undefined : principal;
 }
 
 /** Whether the cluster can count on this principal to manage it. */

@@ -47,7 +47,7 @@ export function hintText(detail: Uint8Array): string {
     case HINT.nodeKey:
       return "does not have the key registered for that member: a different node is at that address, or its key was replaced; `kvadm member ls` shows the addresses";
     case HINT.unknownPrincipal:
-      return "does not recognize your key id: it was revoked, or belongs to another cluster; an admin can create a new one with `kvadm key create`";
+      return "does not recognize your key id: it was revoked, has expired, or belongs to another cluster; an admin can create a new one with `kvadm key create`";
     case HINT.wrongSecret:
     case HINT.wrongPrivateKey:
       return "has a different secret for your key: the key was rotated, its file was changed, or it is for another cluster; ask an admin for the current one";

@@ -1,6 +1,6 @@
 import { concatBytes, EMPTY_BYTES } from "../../base/bytes.ts";
 import { type Address, type Crypto, TAG_BYTES } from "../../base/seams.ts";
-import { isDataPacket, PACKET_OFFSET, PACKET_TYPE, PACKET_VERSION } from "../packets/packet.ts";
+import { PACKET_OFFSET, PACKET_TYPE, PACKET_VERSION } from "../packets/packet.ts";
 import { HELLO_BYTES } from "./handshake.ts";
 import { isSameSecret } from "./keyring.ts";
 
@@ -22,15 +22,14 @@ export function relayKeyOf(clusterKey: Uint8Array | undefined, crypto: Crypto): 
   return crypto.hmac(clusterKey ?? EMPTY_BYTES, new TextEncoder().encode("kvd relay 1"));
 }
 
-/** What a gateway sends to a member for a client's datagram. Undefined for one that no client needs to send. */
-export function relayedForm(
+/** Undefined if the datagram is no hello. */
+export function wrapHello(
   datagram: Uint8Array,
   client: string,
   key: Uint8Array,
   crypto: Crypto,
 ): Uint8Array | undefined {
   const type = datagram[PACKET_OFFSET.type];
-  if (isDataPacket(datagram) || type === PACKET_TYPE.echoRequest) return datagram;
   const isHello = type === PACKET_TYPE.hello || type === PACKET_TYPE.sealedHello;
   if (!isHello || datagram.length !== HELLO_BYTES) return undefined;
   const rest = concatBytes([datagram, new TextEncoder().encode(client)]);

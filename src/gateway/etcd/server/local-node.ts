@@ -2,7 +2,12 @@ import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { Clock } from "../../../core/base/seams.ts";
 import { SuspensionClock } from "../../../core/base/suspension-clock.ts";
 import { covers, sortedGrants } from "../../../core/kv/access/grants.ts";
-import { ownGrants, type Principal, type PrincipalTable } from "../../../core/kv/access/principal.ts";
+import {
+  ownGrants,
+  type Principal,
+  type PrincipalTable,
+  unlessExpired,
+} from "../../../core/kv/access/principal.ts";
 import { Principals, type ReadonlyPrincipals } from "../../../core/kv/access/principals.ts";
 import { ownAlarmsOf } from "../../../core/wire/alarm.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
@@ -112,9 +117,10 @@ export class LocalNode {
   principals(): PrincipalTable {
     const sinceMs = this.#clock.nowMs() - this.#askedMs;
     const ageMs = this.#view?.principalsAgeMs;
+    const timeMs = (this.#view?.status.timeMs ?? 0) + sinceMs;
     return {
-      get: (id) => this.#table.resolved(id),
-      timeMs: (this.#view?.status.timeMs ?? 0) + sinceMs,
+      get: (id) => unlessExpired(this.#table.resolved(id), timeMs, this.#clock),
+      timeMs,
       ageMs: ageMs === undefined ? undefined : ageMs + sinceMs,
       keptAccessMs: (id) => this.#clock.nowMs() - (this.#lostAccessMs.get(id) ?? Number.NEGATIVE_INFINITY),
     };

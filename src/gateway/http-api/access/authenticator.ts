@@ -26,9 +26,9 @@ const PLAIN = "a token was sent over plain HTTP, where others can read it: use h
 /**
  * One message for every reason: a caller that does not know the secret must not learn whether the id exists.
  */
-const UNKNOWN = "the token is not valid: it is unknown, revoked, or was rotated";
+const UNKNOWN = "the token is not valid: it is unknown, revoked, expired, or was rotated";
 const UNKNOWN_CERTIFICATE =
-  "its principal is unknown or revoked, or its key was rotated; see kvadm key ls and kvadm key create";
+  "its principal is unknown, revoked or expired, or its key was rotated; see kvadm key ls and kvadm key create";
 
 export interface PrincipalSource {
   /** The gateway's copy of its node's table. */

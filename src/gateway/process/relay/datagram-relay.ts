@@ -1,5 +1,6 @@
 import type { IncomingMessage, Server } from "node:http";
 import type { Duplex } from "node:stream";
+import { promisify } from "node:util";
 import { WebSocketServer } from "ws";
 import { NO_MEMORY } from "../../../core/admission/account.ts";
 import { CLIENT_BYTES } from "../../../core/admission/gateway-memory.ts";
@@ -21,6 +22,8 @@ import type { Route } from "../../http-api/http/route.ts";
 import type { Relay } from "../../http-api/server.ts";
 import { type Destinations, RelayedClient, type Services } from "./relayed-client.ts";
 
+/** Anyone can connect, so those without a link get only a part of the memory. The oldest makes way for the next. */
+export const UNLINKED_MAX = 512;
 const SWEEP_MS = 2_000;
 /** A link has a keep-alive every five seconds, so a connection without one for this many sweeps has no link. */
 const IDLE_SWEEPS_MAX = 8;
@@ -58,7 +61,7 @@ export class DatagramRelay implements Relay {
     noServer: true,
     clientTracking: false,
     maxPayload: RELAY_MESSAGE_BYTES_MAX,
-    maxFragments: 64,
+    maxFragments: 16,
     maxBufferedChunks: 256,
   });
   #sweeps: Timer | undefined;
@@ -126,12 +129,16 @@ export class DatagramRelay implements Relay {
     // The UDP socket takes a file descriptor, as another connection would.
     server.maxConnections--;
     held.defer(() => server.maxConnections++);
+    if ((await promisify(server.getConnections).call(server)) > server.maxConnections)
+      return void stream.destroy();
     const network = held.adopt(await openUdpNetwork({ host: EVERYWHERE, port: 0 }), (udp) => udp.close());
     const source = request.socket.remoteAddress?.replace(/^::ffff:/, "");
     if (stream.destroyed || source === undefined) return void stream.destroy();
     this.#sockets.handleUpgrade(request, stream, head, (socket) => {
       const destinations = this.#destinationsOf(present(node.view, "the node has started"));
       const client = new RelayedClient({ socket, network, source }, destinations, this.#services);
+      const [oldest, ...unlinked] = this.#clients.values().filter(({ isAnonymous }) => isAnonymous);
+      if (oldest !== undefined && unlinked.length + 1 >= UNLINKED_MAX) oldest.close();
       this.#clients.add(client);
       held.defer(() => this.#clients.delete(client));
     });
@@ -154,10 +161,10 @@ export class DatagramRelay implements Relay {
     const { address } = this.#options;
     // A node that has been removed is still the one that its URL leads to.
     const endpoint = members.find(({ id }) => id === own)?.endpoint ?? formatEndpoint(address);
-    const listed: RelayedMembers = {
-      own,
-      members: [{ id: own, endpoint }, ...others.map(({ id, endpoint }) => ({ id, endpoint }))],
-    };
+    const listed: RelayedMembers = [
+      { id: own, endpoint },
+      ...others.map(({ id, endpoint }) => ({ id, endpoint })),
+    ];
     return {
       text: JSON.stringify(listed),
       members: [

@@ -2,7 +2,7 @@ import type { WebSocket } from "ws";
 import { CLIENT_BYTES } from "../../../core/admission/gateway-memory.ts";
 import type { Intake } from "../../../core/admission/intake.ts";
 import type { Address, Crypto, Network, Timers } from "../../../core/base/seams.ts";
-import { relayedForm } from "../../../core/transport/handshake/relayed-hello.ts";
+import { wrapHello } from "../../../core/transport/handshake/relayed-hello.ts";
 import { isDataPacket } from "../../../core/transport/packets/packet.ts";
 import {
   decodeRelayed,
@@ -37,6 +37,8 @@ export class RelayedClient {
   readonly sweeps = { idle: 0, leaderless: 0 };
   readonly #socket: WebSocket;
   readonly #services: Services;
+  /** The members that have answered a wrapped hello. One before 0.14.0 never does, and would accept a hello behind a data packet. */
+  readonly #answered = new Set<number>();
   #destinations: Destinations;
   #messages = 0;
   #isLinked = false;
@@ -51,14 +53,25 @@ export class RelayedClient {
     this.#destinations = destinations;
     socket.send(destinations.text);
     network.onDatagram((datagram, from) => this.#onDatagram(datagram, from));
-    socket.on("error", () => socket.terminate()).on("ping", () => this.#count());
+    socket
+      .on("error", () => socket.terminate())
+      .on("ping", () => this.#count())
+      .on("pong", () => this.#count());
     socket.on("message", (message: Buffer) => {
       const [id, datagram] = decodeRelayed(message);
       const { members, key } = this.#destinations;
       const member = this.#count() ? members.find((one) => one.id === id) : undefined;
-      const relayed = member && relayedForm(datagram, source, key, services.crypto);
-      if (member && relayed) network.send(member.address, relayed);
+      if (member === undefined) return;
+      const relayed = isDataPacket(datagram)
+        ? this.#answered.has(id) && datagram
+        : wrapHello(datagram, source, key, services.crypto);
+      if (relayed) network.send(member.address, relayed);
     });
+  }
+
+  /** Whether it is open, and no member has accepted its key yet. */
+  get isAnonymous(): boolean {
+    return !this.#isLinked && this.#socket.readyState === this.#socket.OPEN;
   }
 
   follow(destinations: Destinations): void {
@@ -85,6 +98,7 @@ export class RelayedClient {
       ({ address }) => address.port === port && address.host === host,
     );
     if (member === undefined) return;
+    this.#answered.add(member.id);
     if (isDataPacket(datagram)) [this.#isLinked, this.sweeps.idle] = [true, 0];
     const { memory } = this.#services.intake;
     const backlogMax = memory.admits("stream") ? RELAY_BACKLOG_BYTES_MAX : ASSURED_BACKLOG_BYTES;

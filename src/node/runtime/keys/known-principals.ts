@@ -1,7 +1,7 @@
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { NOBODY, type Slot } from "../../../core/base/ids.ts";
 import type { Clock } from "../../../core/base/seams.ts";
-import { hasExpired, type Principal } from "../../../core/kv/access/principal.ts";
+import { type Principal, unlessExpired } from "../../../core/kv/access/principal.ts";
 import type { ReplicaView } from "../../../core/paxos/effects.ts";
 import type { CopiedPrincipal, CopiedPrincipals, PrincipalsFile } from "../base/node-deps.ts";
 import type { NodeKeys } from "../base/node-keys.ts";
@@ -86,11 +86,7 @@ export class KnownPrincipals {
     if (this.#state.isLost) return this.#copy.get(id);
     if (this.#firstAdmin?.id === id && !this.#state.hasBegun)
       return { role: "admin", prefix: EMPTY_BYTES, verifier: this.#firstAdmin.verifier };
-    const stored = this.#state.machine.principals.resolved(id);
-    // Only a leader can remove it, and this node may have none.
-    return stored?.expires && hasExpired(stored.expires, this.#time.timeMs, this.#clock.wallMs())
-      ? undefined
-      : stored;
+    return unlessExpired(this.#state.machine.principals.resolved(id), this.#time.timeMs, this.#clock);
   }
 
   /**

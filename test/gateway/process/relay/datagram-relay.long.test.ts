@@ -10,7 +10,11 @@ import { HELLO_BYTES } from "../../../../src/core/transport/handshake/handshake.
 import { relayKeyOf, unwrapHello } from "../../../../src/core/transport/handshake/relayed-hello.ts";
 import { PACKET_TYPE, PACKET_VERSION } from "../../../../src/core/transport/packets/packet.ts";
 import { encodeRelayed, RELAY_PATH } from "../../../../src/core/transport/relay-messages.ts";
-import { DatagramRelay, type RelayOptions } from "../../../../src/gateway/process/relay/datagram-relay.ts";
+import {
+  DatagramRelay,
+  type RelayOptions,
+  UNLINKED_MAX,
+} from "../../../../src/gateway/process/relay/datagram-relay.ts";
 import type { NodeView } from "../../../../src/node/daemon/gateway-messages.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
 import { SystemTimers } from "../../../../src/system/io/system-timers.ts";
@@ -73,13 +77,18 @@ t.test(
   async (t) => {
     const { received, open } = await setUp(t);
     const socket = (await open({ "X-Forwarded-For": "10.0.0.1" }))!;
-    for (const id of [0, 2, 65_535]) socket.send(encodeRelayed(id, packet(PACKET_TYPE.data)));
+    for (const id of [0, 2, 65_535]) socket.send(encodeRelayed(id, packet(PACKET_TYPE.hello)));
+    socket.send(encodeRelayed(1, packet(PACKET_TYPE.data)));
     for (const type of [PACKET_TYPE.reply, PACKET_TYPE.hint, PACKET_TYPE.relayedHello])
       socket.send(encodeRelayed(1, packet(type)));
     for (const message of [new Uint8Array(0), Uint8Array.of(0, 1), "text"]) socket.send(message);
     socket.send(encodeRelayed(1, packet(PACKET_TYPE.hello, 2 * HELLO_BYTES)));
-    socket.send(encodeRelayed(1, packet(PACKET_TYPE.hello)));
+    socket.send(encodeRelayed(1, packet(PACKET_TYPE.sealedHello)));
     const { datagram } = await until("a datagram has arrived", async () => received[0]);
+    t.ok(
+      datagram.includes(Buffer.from(packet(PACKET_TYPE.sealedHello))),
+      "the first is the last that was sent",
+    );
     const from = { host: "127.0.0.1", port: 1 };
     t.strictSame(unwrapHello(datagram, from, [new Uint8Array(32), CLUSTER_KEY], crypto)?.[1], {
       ...from,
@@ -107,7 +116,7 @@ t.test("a client counts against the gateway's memory and connections, also with 
   const { member, received, server, memory, open } = await setUp(t);
   const socket = (await open())!;
   t.same([memory.clientBytes, server.maxConnections], [CLIENT_BYTES.relay, CONNECTIONS_MAX - 1]);
-  socket.send(encodeRelayed(1, packet(PACKET_TYPE.data)));
+  socket.send(encodeRelayed(1, packet(PACKET_TYPE.hello)));
   const { port } = await until("a datagram has arrived", async () => received[0]);
   socket.pause();
   const large = packet(PACKET_TYPE.data, 60_000);
@@ -127,10 +136,21 @@ t.test("a client counts against the gateway's memory and connections, also with 
   );
 });
 
+t.test("anonymous connections displace each other, and none exceeds the descriptors", async (t) => {
+  const { server, open } = await setUp(t);
+  server.maxConnections = 3;
+  const first = (await open())!;
+  t.notOk(await open());
+  server.maxConnections += 2 * UNLINKED_MAX;
+  for (let count = 1; count < UNLINKED_MAX; count++) await open();
+  t.equal(first.readyState, WebSocket.OPEN);
+  await Promise.all([open(), once(first, "close")]);
+});
+
 t.test("a connection ends if it has no link, or its node has no leader", async (t) => {
   const { node, open, sweep } = await setUp(t);
   const [flooding, idle] = [(await open())!, (await open())!];
-  for (let sent = 0; sent < 300; sent++) flooding.send(encodeRelayed(1, packet(PACKET_TYPE.data, 40)));
+  for (let sent = 0; sent < 300; sent++) flooding.pong();
   await once(flooding, "close");
   sweep(8);
   idle.ping();
