@@ -77,6 +77,6 @@ await t.test("ls shows the expiry and the creator, and revoke names what a key c
   await t.rejects(admin.revokePrincipal("admin"), /the last admin/);
   t.match(await cluster.kvadm("key", "revoke", "laptop"), {
     status: 0,
-    stderr: /laptop created these keys.*: child\n/,
+    stderr: /created under the id laptop.*: child\n/,
   });
 });

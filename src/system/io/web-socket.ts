@@ -9,7 +9,7 @@ import { getProxyForUrl } from "proxy-from-env";
 import { type ClientOptions, WebSocket } from "ws";
 
 const NOT_FOUND =
-  "use the URL of a node's HTTP port, which is 7480 by default, or a proxy for it; the node needs kvd 0.14.0 or later";
+  "use the URL of a node's HTTP port, which is 7480 by default, or of a proxy with its path prefix; the node needs kvd 0.14.0 or later";
 const UNTRUSTED = /^(?:UNABLE_TO_(?:VERIFY|GET)|(?:DEPTH_ZERO_)?SELF_SIGNED)_/;
 
 type Options = Pick<ClientOptions, "ca" | "maxPayload">;
@@ -71,6 +71,9 @@ async function refusalText(response: IncomingMessage): Promise<string> {
   const status = `${statusCode} ${statusMessage}`;
   if (statusCode === 404) return `${status}: ${NOT_FOUND}`;
   if (headers.location !== undefined) return `${status}: it redirects to ${headers.location}`;
+  if (statusCode === 400) return `${status}: does that port need https://?`;
+  if (statusCode === 200)
+    return `${status}: it is not kvd, or a proxy has not passed on the WebSocket upgrade`;
   if (headers["kvd-request-id"] === undefined) return status;
   try {
     const [chunk] = await response.take(1).toArray();

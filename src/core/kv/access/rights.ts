@@ -73,7 +73,7 @@ export function strangerRefusal({ id, role }: Rights): string | undefined {
   if (role !== undefined) return undefined;
   return id === ""
     ? "the sender is neither a principal nor a member that this node knows"
-    : `principal ${id} was revoked, or its secret was rotated: use a valid key`;
+    : `principal ${id} was revoked or has expired, or its secret was rotated: use a valid key`;
 }
 
 /** Checks access to these keys. Returns the missing permission as an error, or undefined if access is allowed. */

@@ -57,7 +57,9 @@ export const keyCommand: Command = {
         },
         cert: { type: "string", describe: "also write a client certificate with its key to this new file" },
         ...CA_OPTION,
-        ...ifMissingOption("--id exists with these permissions, and the files hold its key"),
+        ...ifMissingOption(
+          "--id exists with these permissions, and the files hold its key; its expiry stays as it is",
+        ),
       },
       examples: [
         ["$0 key create --id web --role read-only --prefix app/", "allow reading the keys under app/"],
@@ -232,7 +234,7 @@ async function revoke(run: Run): Promise<Result> {
     return { ...(await client.principals().catch(() => before)), ...revoked };
   });
   const created = principals.filter(({ creator }) => creator === id).map((one) => one.id);
-  const note = `kvadm: ${id} created these keys, which stay valid until you revoke them: ${created.join(", ")}\n`;
+  const note = `kvadm: these keys were created under the id ${id}, and stay valid until you revoke them: ${created.join(", ")}\n`;
   return {
     kind: "key",
     json: { id, revoked: true, created, served_by: servedBy, changed: true },
