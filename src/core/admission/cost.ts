@@ -11,12 +11,10 @@ import { WINDOW_COST_MIN } from "./window.ts";
 
 /** The minimum cost of a request. */
 export const REQUEST_COST = 1024;
-/** The highest cost of a small request. A read of 64 KiB, or of about 100 small keys, has less. */
-export const SMALL_COST_MAX = 8 * REQUEST_COST;
-/** Reading is this much faster than writing. */
-const READ_SPEEDUP = 16;
+/** A read costs this much for each key, and this part of its size. So 64 KiB, or 100 small keys, cost less than `WALK_COST`. */
+const READ = { keyCost: 256, part: 1 / 3 };
 /** A range request may scan thousands of keys, which is not known until it completes. */
-const WALK_COST = 32 * REQUEST_COST;
+export const WALK_COST = 32 * REQUEST_COST;
 /** The cost of a write that may scan a full slot's worth of keys. It blocks later writes, so the minimum window admits only two. */
 const SLOT_COST = WINDOW_COST_MIN / 2;
 
@@ -80,8 +78,8 @@ function limitCost(limit: number): number {
 function readCost(sizes: Iterable<number>, limit: number): number {
   let cost = REQUEST_COST;
   for (const bytes of Iterator.from(sizes).take(limit)) {
-    cost += Math.ceil((REQUEST_COST + bytes) / READ_SPEEDUP);
-    if (cost > SMALL_COST_MAX) return WALK_COST;
+    cost += READ.keyCost + Math.ceil(READ.part * bytes);
+    if (cost >= WALK_COST) return WALK_COST;
   }
   return cost;
 }

@@ -8,7 +8,7 @@
 import { assert } from "../base/assert.ts";
 import { type Failure, failure } from "../base/errors.ts";
 import type { Clock } from "../base/seams.ts";
-import { REQUEST_COST, SMALL_COST_MAX } from "./cost.ts";
+import { REQUEST_COST } from "./cost.ts";
 import { Share } from "./share.ts";
 import { type Cohort, Window } from "./window.ts";
 
@@ -27,7 +27,7 @@ export const OVERLOAD_MS = 500;
  * A connection is light if it has fewer requests than this and none is queued. Its small requests start immediately, up
  * to this many per sender.
  */
-export const LIGHT = { openMax: 8, costMax: SMALL_COST_MAX };
+export const LIGHT = { openMax: 8, costMax: 8 * REQUEST_COST };
 /** Urgent requests per connection that start immediately and bypass the window. Any more are treated as a flood. */
 export const URGENT_MAX = 64;
 /**

@@ -1,5 +1,5 @@
 import t from "tap";
-import { costOf, SMALL_COST_MAX } from "../../../src/core/admission/cost.ts";
+import { costOf, WALK_COST } from "../../../src/core/admission/cost.ts";
 import type { Request } from "../../../src/core/wire/request-messages.ts";
 
 const KIB = 1024;
@@ -22,7 +22,7 @@ function isSmall(request: Request, count: number, bytes: number): boolean {
       for (let index = 0; index < count; index++) yield bytes;
     },
   };
-  return (costOf(request, undefined, stored) ?? 0) <= SMALL_COST_MAX;
+  return (costOf(request, undefined, stored) ?? 0) < WALK_COST;
 }
 
 t.test("a read is small if what it finds is, whatever its limit allows", async (t) => {

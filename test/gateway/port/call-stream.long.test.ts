@@ -10,6 +10,8 @@ import { KeyedCluster } from "../../framework/simulation/keyed-cluster.ts";
 import { SlowCluster } from "../../framework/simulation/slow-cluster.ts";
 
 const CONNECTION = {};
+/** Too many for a small read. */
+const MANY_KEYS = Array.from({ length: 130 }, (_, at) => [`k${at}`, new Uint8Array(30)] as const);
 const newRequester = () => ({ sender: "web", connection: CONNECTION, isOver: false });
 
 /** The gateway of a follower. */
@@ -231,7 +233,7 @@ t.test("a write that still waits is dropped when its caller has gone", async (t)
 
 t.test("a caller's second request does not wait behind the first requests of later callers", async (t) => {
   const { client, ended } = await openGateway();
-  await ended(client.put("k", "v"));
+  await ended(client.putAll(MANY_KEYS));
   const callers = 300;
   let begun = 0;
   const readTwice = async (): Promise<number> => {
@@ -253,7 +255,7 @@ t.test("long calls of many connections end one after the other, not all at the e
   const story = async () => {
     await cluster.host.sleep(2000);
     const client = cluster.gateway(present(cluster.members[0], "it has members")).client;
-    await client.put("k", new Uint8Array(10_000));
+    await client.putAll(MANY_KEYS);
     const list = async () => {
       const options = { prefix: "k", timeoutMs: 20_000, requester: { ...newRequester(), connection: {} } };
       for (let page = 0; page < pages; page++, answers++) await client.range(options);

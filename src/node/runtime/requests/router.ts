@@ -2,9 +2,9 @@ import {
   costOf,
   isUrgent,
   proxiedCostOf,
-  SMALL_COST_MAX,
   type StoredSizes,
   storedCostOf,
+  WALK_COST,
 } from "../../../core/admission/cost.ts";
 import { FIRST } from "../../../core/admission/share.ts";
 import { failure } from "../../../core/base/errors.ts";
@@ -208,7 +208,7 @@ export class Router {
       command,
       author: write && this.#context.rights.senderOf(rights, write.principal),
       sender: caller?.sender || principal || (arrival.client ?? write?.source ?? "(members)"),
-      isLargeRead: write === undefined && cost > SMALL_COST_MAX,
+      isLargeRead: write === undefined && cost >= WALK_COST,
       connection: connectionOf(arrival, write, caller),
       isUrgent: isUrgent(command?.operation),
       // A queued request keeps its entire payload in memory, regardless of content.
