@@ -57,7 +57,7 @@ async function administer(t: Test, cluster: DevCluster, directory: string): Prom
   ];
   t.match(await run("kvadm", "key", "create", ...asRoot), { status: 0 });
   t.match(await run("kvadm", "key", "ls", "--key-file", join(directory, "root.key")), {
-    stdout: /\broot +admin +- +- +2\n/,
+    stdout: /\broot +admin +- +- +2 +- +-\n/,
   });
 }
 

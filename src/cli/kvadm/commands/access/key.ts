@@ -267,14 +267,17 @@ function randomId(): string {
   return `k-${Buffer.from(new SystemRandom().bytes(6)).toString("hex")}`;
 }
 
-/** The last column appears only if a principal needs it. */
+/** The columns after `FORMAT` appear only if a principal needs them. */
 function tableOf(run: Run, principals: readonly PrincipalItem[]): ReturnType<typeof tableText> {
-  const head = ["ID", "ROLE", "PREFIX", "GRACE", "FORMAT", "EXPIRES", "CREATOR"];
-  if (!principals.some(furtherAccessText)) return tableText(run, head, principals.map(rowOf));
+  const hasOrigin = principals.some(({ expiresMs, creator }) => expiresMs ?? creator);
+  const hasMore = principals.some(furtherAccessText);
+  const shown = (cells: readonly string[]): readonly string[] =>
+    cells.filter((_, at) => at < 5 || (at < 7 ? hasOrigin : hasMore));
+  const head = ["ID", "ROLE", "PREFIX", "GRACE", "FORMAT", "EXPIRES", "CREATOR", "ALSO"];
   return tableText(
     run,
-    [...head, "ALSO"],
-    principals.map((one) => [...rowOf(one), furtherAccessText(one) || "-"]),
+    shown(head),
+    principals.map((one) => shown([...rowOf(one), furtherAccessText(one) || "-"])),
   );
 }
 
