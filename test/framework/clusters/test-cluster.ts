@@ -26,7 +26,7 @@ export interface ClusterOptions extends DevOptions, Pick<NewCluster, "advertised
   readonly hasHttp?: boolean;
 }
 
-/** While `isRelayed`, new clusters have HTTP, and their clients and commands connect through it (`e2e/over-http.test.ts`). */
+/** While `isRelayed`, new clusters have HTTP, and their clients and commands connect through it (`e2e/over-http.ts`). */
 export const transport = { isRelayed: false };
 
 /** Real nodes. Its commands run in this process, and like its clients they act as the admin. */

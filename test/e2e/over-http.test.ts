@@ -1,0 +1,4 @@
+import t from "tap";
+import { runOverHttp } from "./over-http.ts";
+
+await runOverHttp(t, "merge");
