@@ -22,7 +22,7 @@ import type { Route } from "../../http-api/http/route.ts";
 import type { Relay } from "../../http-api/server.ts";
 import { type Destinations, RelayedClient, type Services } from "./relayed-client.ts";
 
-/** Anyone can connect, so those without a link get only a part of the memory. The oldest makes way for the next. */
+/** Anyone can connect, so those without a link get only a part of the memory. */
 export const UNLINKED_MAX = 512;
 const SWEEP_MS = 2_000;
 /** A link has a keep-alive every five seconds, so a connection without one for this many sweeps has no link. */
@@ -137,12 +137,20 @@ export class DatagramRelay implements Relay {
     this.#sockets.handleUpgrade(request, stream, head, (socket) => {
       const destinations = this.#destinationsOf(present(node.view, "the node has started"));
       const client = new RelayedClient({ socket, network, source }, destinations, this.#services);
-      const [oldest, ...unlinked] = this.#clients.values().filter(({ isAnonymous }) => isAnonymous);
-      if (oldest !== undefined && unlinked.length + 1 >= UNLINKED_MAX) oldest.close();
+      this.#makeWay();
       this.#clients.add(client);
       held.defer(() => this.#clients.delete(client));
     });
     await new Promise((closed) => stream.once("close", closed));
+  }
+
+  /** Closes the oldest anonymous connection of the host that has the most, so that a flood displaces only its own. */
+  #makeWay(): void {
+    const anonymous = [...this.#clients].filter(({ isAnonymous }) => isAnonymous);
+    if (anonymous.length < UNLINKED_MAX) return;
+    const bySource = Map.groupBy(anonymous, ({ source }) => source);
+    const [oldest] = bySource.values().reduce((most, next) => (next.length > most.length ? next : most));
+    oldest?.close();
   }
 
   #sweep(): void {

@@ -35,6 +35,8 @@ export interface Services {
 export class RelayedClient {
   /** For the sweeps of `DatagramRelay`: how many in a row have seen no packet of a link, and no leader. */
   readonly sweeps = { idle: 0, leaderless: 0 };
+  /** The IP address of the client. */
+  readonly source: string;
   readonly #socket: WebSocket;
   readonly #services: Services;
   /** The members that have answered a wrapped hello. One before 0.14.0 never does, and would accept a hello behind a data packet. */
@@ -48,6 +50,7 @@ export class RelayedClient {
     destinations: Destinations,
     services: Services,
   ) {
+    this.source = source;
     this.#socket = socket;
     this.#services = services;
     this.#destinations = destinations;

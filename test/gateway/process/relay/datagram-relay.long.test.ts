@@ -60,9 +60,9 @@ async function setUp(t: Test, options: Partial<RelayOptions> = {}) {
     member.close();
   });
   /** Resolves to undefined if it is refused. */
-  const open = async (headers = {}) => {
+  const open = async (headers = {}, localAddress = "127.0.0.9") => {
     const url = `ws://127.0.0.1:${(server.address() as AddressInfo).port}${RELAY_PATH}`;
-    const socket = new WebSocket(url, { headers, localAddress: "127.0.0.9" });
+    const socket = new WebSocket(url, { headers, localAddress });
     return once(socket, "message").then(
       () => socket.on("error", () => {}),
       () => undefined,
@@ -139,12 +139,14 @@ t.test("a client counts against the gateway's memory and connections, also with 
 t.test("anonymous connections displace each other, and none exceeds the descriptors", async (t) => {
   const { server, open } = await setUp(t);
   server.maxConnections = 3;
-  const first = (await open())!;
+  const bystander = (await open({}, "127.0.0.8"))!;
   t.notOk(await open());
   server.maxConnections += 2 * UNLINKED_MAX;
-  for (let count = 1; count < UNLINKED_MAX; count++) await open();
+  const first = (await open())!;
+  for (let count = 2; count < UNLINKED_MAX; count++) await open();
   t.equal(first.readyState, WebSocket.OPEN);
   await Promise.all([open(), once(first, "close")]);
+  t.equal(bystander.readyState, WebSocket.OPEN);
 });
 
 t.test("a connection ends if it has no link, or its node has no leader", async (t) => {
