@@ -96,7 +96,11 @@ export function proxiedCostOf(
   stored?: StoredSizes,
 ): number | undefined {
   if (request.kind === "floor" && pages.success.length > 0) {
-    const sum = pages.success.reduce((cost, page) => cost + pageCost(page, page.counts, stored), 0);
+    // Looking up a large value's size is slow, so the measuring ends once the transaction is large.
+    const sum = pages.success.reduce(
+      (cost, page) => cost + pageCost(page, page.counts, cost < WALK_COST ? stored : undefined),
+      0,
+    );
     return Math.min(SLOT_COST, sum);
   }
   return request.kind === "watch" && request.waitMs === 0 ? WALK_COST : costOf(request, operation, stored);

@@ -1,5 +1,6 @@
 import t from "tap";
-import { costOf, WALK_COST } from "../../../src/core/admission/cost.ts";
+import { costOf, proxiedCostOf, WALK_COST } from "../../../src/core/admission/cost.ts";
+import type { CallHead } from "../../../src/core/wire/port-codec.ts";
 import type { Request } from "../../../src/core/wire/request-messages.ts";
 
 const KIB = 1024;
@@ -41,4 +42,19 @@ t.test("a limit keeps a read of an endless range small, unless it also counts th
 
 t.test("the keys of today say nothing about a read of the past", async (t) => {
   t.notOk(isSmall({ ...RANGE, limit: 10_000, revision: 5 }, 0, 0));
+});
+
+t.test("only one large value of a read-only transaction is looked up", async (t) => {
+  let lookups = 0;
+  const stored = {
+    sizeOf: () => 0,
+    sizesIn: () => {
+      lookups++;
+      return [1024 * KIB];
+    },
+  };
+  const page = { start: key, end: undefined, limit: 1, keysOnly: false, counts: false, isBefore: false };
+  const head = { pages: { success: Array(28).fill(page), failure: [] } } as unknown as CallHead;
+  t.ok(proxiedCostOf({ ...READ, kind: "floor" }, undefined, head, stored)! > WALK_COST);
+  t.equal(lookups, 1);
 });
