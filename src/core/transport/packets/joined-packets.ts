@@ -2,11 +2,10 @@ import { type Address, type Crypto, TAG_BYTES } from "../../base/seams.ts";
 import { readU32 } from "./octets.ts";
 import {
   DATAGRAM_BYTES_MAX,
+  isDataPacket,
   PACKET_BYTES_MIN,
   PACKET_OFFSET,
-  PACKET_TYPE,
   PACKET_VERSION,
-  PHASE_BIT,
   receiverOf,
 } from "./packet.ts";
 import { hasChecksumTag } from "./protection.ts";
@@ -86,6 +85,7 @@ function firstPacketBytes(datagram: Uint8Array, crypto: Pick<Crypto, "crc32">): 
 }
 
 function continuesLink(datagram: Uint8Array, at: number): boolean {
-  const type = (datagram[at + PACKET_OFFSET.type] as number) & ~PHASE_BIT;
-  return type === PACKET_TYPE.data && readU32(datagram, at + PACKET_OFFSET.receiver) === receiverOf(datagram);
+  return (
+    isDataPacket(datagram, at) && readU32(datagram, at + PACKET_OFFSET.receiver) === receiverOf(datagram)
+  );
 }

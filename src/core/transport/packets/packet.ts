@@ -57,8 +57,9 @@ export function writeHeader(bytes: Uint8Array, header: PacketHeader): void {
   writeU48(bytes, PACKET_OFFSET.number, header.number);
 }
 
-export function isDataPacket(datagram: Uint8Array): boolean {
-  return ((datagram[PACKET_OFFSET.type] ?? 0) & ~PHASE_BIT) === PACKET_TYPE.data;
+/** `at` is where the packet begins. */
+export function isDataPacket(datagram: Uint8Array, at = 0): boolean {
+  return ((datagram[at + PACKET_OFFSET.type] ?? 0) & ~PHASE_BIT) === PACKET_TYPE.data;
 }
 
 export function receiverOf(datagram: Uint8Array): number {
