@@ -3,6 +3,7 @@ import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
 import { Operator } from "../../../../../src/client/operator.ts";
+import { present } from "../../../../../src/core/base/assert.ts";
 import { startCluster } from "../../../../framework/clusters/test-cluster.ts";
 import { runAt } from "../../../../framework/processes/run-at.ts";
 import { until } from "../../../../framework/until.ts";
@@ -104,8 +105,16 @@ t.test("a member that does not answer leaves the question open", async (t) => {
 t.test("a flipped bit in a row that nobody reads is found", async (t) => {
   const { dir: data = "", log = "" } = cluster.list()[1] ?? {};
   const file = join(data, "state-1", "data.mdb");
+  const n2 = present(cluster.addresses()[1], "the cluster has three nodes");
   await client.put("resting/key", "1");
-  await until("the key is on disk", async () => readFileSync(file).includes("resting/key"));
+  // With n3 down, n2 has accepted the write, so its log ends after it.
+  const { end } = await client.status(n2);
+  // A commit reads its new rows back before it counts as durable, and would find the damage first.
+  await until("the key is durable", async () => {
+    // An idle node flushes only after a minute. A lease touches no key.
+    await client.grantLease({ ttlMs: 3_600_000 });
+    return (await client.status(n2)).stateDurable >= end;
+  });
   // Only the name changes, and it stays in order.
   const [bytes, descriptor] = [readFileSync(file), openSync(file, "r+")];
   for (let at = bytes.indexOf("resting/key"); at >= 0; at = bytes.indexOf("resting/key", at + 1))
