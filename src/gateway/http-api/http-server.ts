@@ -238,7 +238,9 @@ export class HttpServer {
 
   #refuse(error: unknown, request: FastifyRequest, reply: FastifyReply): FastifyReply {
     const problem = problemFor(bodyLimitError(error, request) ?? error, request);
-    if (problem.status === 500) this.#services.onFault(error);
+    const hasClientLeft =
+      request.socket.destroyed && (error as FastifyError).code === "ERR_STREAM_PREMATURE_CLOSE";
+    if (problem.status === 500 && !hasClientLeft) this.#services.onFault(error);
     const { client } = this.#services;
     reply.header("Kvd-Request-Id", request.id);
     const reset = request.method === "GET" ? resetInsteadOf(error, problem, request.headers) : undefined;

@@ -1,6 +1,7 @@
 import { EventEmitter, once } from "node:events";
 import { Agent, get, type IncomingMessage } from "node:http";
 import { connect, Socket } from "node:net";
+import { Readable } from "node:stream";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import t, { type Test } from "tap";
@@ -57,6 +58,18 @@ t.test("a stalled reader is disconnected only when another request waits for its
   waiting.wait(2 ** 21, () => undefined);
   await until(() => memory.heldBytes === RESPONSE_BYTES_MAX);
   await t.rejects(async () => response?.toArray());
+});
+
+t.test("a client that leaves before a long response begins is no fault of the gateway", async (t) => {
+  const { gateway, faults } = simulatedGateway(t);
+  const failed = Promise.withResolvers();
+  gateway.app.addHook("onError", async (_request, _reply, error) => failed.resolve(error));
+  gateway.app.post("/long", async ({ socket }) => new Readable({ read: () => socket.destroy() }));
+  const { port } = await gateway.listen({ host: SENDER, port: 0 });
+  await t.rejects(fetch(`http://${SENDER}:${port}/long`, { method: "POST", body: "x" }));
+  t.match(await failed.promise, { code: "ERR_STREAM_PREMATURE_CLOSE" });
+  await new Promise(setImmediate);
+  t.same(faults, []);
 });
 
 t.test("a slow reader of a failing stream still gets the line that reports the error", async (t) => {
