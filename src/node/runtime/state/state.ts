@@ -126,7 +126,8 @@ export class State {
   /** The size of each key of an interval, with its value. The interval may not be validated yet either. */
   *sizesIn({ start, end }: KeyInterval): Iterable<number> {
     if (invalidIntervalReason(start, end) !== undefined || this.#isIdle()) return;
-    for (const [key] of this.#loaded.overlay.scanHeads(start, end)) yield key.length + this.sizeOf(key);
+    for (const [key, head] of this.#loaded.overlay.scanHeads(start, end))
+      yield key.length + (typeof head === "number" ? 0 : (head.value?.length ?? this.sizeOf(key)));
   }
 
   /** The retained history of key changes. */
