@@ -110,11 +110,7 @@ t.test("a flipped bit in a row that nobody reads is found", async (t) => {
   // With n3 down, n2 has accepted the write, so its log ends after it.
   const { end } = await client.status(n2);
   // A commit reads its new rows back before it counts as durable, and would find the damage first.
-  await until("the key is durable", async () => {
-    // An idle node flushes only after a minute. A lease touches no key.
-    await client.grantLease({ ttlMs: 3_600_000 });
-    return (await client.status(n2)).stateDurable >= end;
-  });
+  await until("the key is durable", async () => (await client.status(n2)).stateDurable >= end);
   // Only the name changes, and it stays in order.
   const [bytes, descriptor] = [readFileSync(file), openSync(file, "r+")];
   for (let at = bytes.indexOf("resting/key"); at >= 0; at = bytes.indexOf("resting/key", at + 1))
