@@ -133,7 +133,7 @@ export class SimulatedDisk implements Disk {
   }
 
   async lock(): Promise<Lock> {
-    return { release: async () => undefined };
+    return { release: async () => undefined, [Symbol.asyncDispose]: async () => undefined };
   }
 
   async createEnvironment(path: string, tables: readonly string[]): Promise<Environment> {

@@ -110,7 +110,7 @@ export async function initDataDirectory(
   const path = resolve(directory);
   const firstMade = makeDirectory(path, disk);
   refuseFilled(path, disk);
-  const lock = isLocked ? undefined : await disk.lock(path, "unwritten");
+  await using _lock = isLocked ? undefined : await disk.lock(path, "unwritten");
   try {
     removeUnfinished(path, disk);
     const identityBody = encodeIdentity(identity);
@@ -132,8 +132,6 @@ export async function initDataDirectory(
     if (error instanceof SnapshotFileError || isRefused || isInterrupted) removeUnfinished(path, disk);
     const isOfLmdb = error instanceof DataDirectoryError && error.code === "unreadable";
     throw isOfLmdb && disk.isFull(path) ? diskFull(path, error) : fileSystemError(path, error);
-  } finally {
-    await lock?.release();
   }
 }
 
@@ -269,15 +267,11 @@ function namingFullDisk(path: string, disk: Disk, fatal: Fatal): Fatal {
 /** Frees space for the commits made at startup, before the snapshots are opened. */
 async function freeSpace(path: string, disk: Disk): Promise<void> {
   if (disk.freeBytes(path) >= AMPLE_BYTES) return;
-  const lock = await disk.lock(path, "unwritten");
-  try {
-    removeCopy(join(path, LOG_DIRECTORY), disk);
-    for (const directory of groupPaths(path, disk)) {
-      removeUnfinishedSnapshots(directory, disk);
-      removeUnfinishedStates(directory, disk);
-    }
-  } finally {
-    await lock.release();
+  await using _lock = await disk.lock(path, "unwritten");
+  removeCopy(join(path, LOG_DIRECTORY), disk);
+  for (const directory of groupPaths(path, disk)) {
+    removeUnfinishedSnapshots(directory, disk);
+    removeUnfinishedStates(directory, disk);
   }
 }
 

@@ -144,7 +144,7 @@ export interface Environment {
   close(): Promise<void>;
 }
 
-export interface Lock {
+export interface Lock extends AsyncDisposable {
   release(): Promise<void>;
 }
 

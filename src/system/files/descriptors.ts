@@ -7,21 +7,21 @@ import { join } from "node:path";
 
 export const DESCRIPTORS = "/proc/self/fd";
 
+/** A descriptor for `using`, which Node offers only for its asynchronous file handles. */
+export function closing(fd: number): { readonly fd: number } & Disposable {
+  return { fd, [Symbol.dispose]: () => closeSync(fd) };
+}
+
 /** Calls `use` with a path that cannot be redirected. Rejects if `directory` itself is a symbolic link. */
 export async function withPinned<T>(directory: string, use: (path: string) => T | Promise<T>): Promise<T> {
-  const { path, close } = pin(directory);
-  try {
-    return await use(path);
-  } finally {
-    close();
-  }
+  using pinned = pin(directory);
+  return await use(pinned.path);
 }
 
 /** The synchronous form of `withPinned`. Without /proc, it only detects a link that is already there. */
-export function pin(directory: string): { readonly path: string; close(): void } {
-  const descriptor = openSync(directory, constants.O_DIRECTORY | constants.O_NOFOLLOW);
-  const path = existsSync(DESCRIPTORS) ? `${DESCRIPTORS}/${descriptor}` : directory;
-  return { path, close: () => closeSync(descriptor) };
+export function pin(directory: string): { readonly path: string } & Disposable {
+  const file = closing(openSync(directory, constants.O_DIRECTORY | constants.O_NOFOLLOW));
+  return { ...file, path: existsSync(DESCRIPTORS) ? `${DESCRIPTORS}/${file.fd}` : directory };
 }
 
 /** Like `rm -rf`. Node's implementation follows a symlink that concurrently replaces a directory. */

@@ -21,7 +21,7 @@ import { fileURLToPath } from "node:url";
 import { isMainThread } from "node:worker_threads";
 import { localError } from "../../core/base/program-error.ts";
 import { dropRoot, outranks, switchUser } from "../io/kernel/credentials.ts";
-import { DESCRIPTORS } from "./descriptors.ts";
+import { closing, DESCRIPTORS } from "./descriptors.ts";
 
 /** Packaged nodes run as the owner of this directory. */
 const PACKAGED_HOME = "/var/lib/kvd";
@@ -122,10 +122,10 @@ export function withRealPaths(text: string): string {
 export function readOwned<T>(file: string, read: (path: string) => T): T {
   const owner = isRoot() ? ownerOf(resolve(file)) : undefined;
   if (owner === undefined || (owner.uid === 0 && !owner.isExposed)) return read(file);
-  const descriptor = openSync(file, O_PATH);
-  const path = `${DESCRIPTORS}/${descriptor}`;
+  using opened = closing(openSync(file, O_PATH));
+  const path = `${DESCRIPTORS}/${opened.fd}`;
   try {
-    const stats = fstatSync(descriptor);
+    const stats = fstatSync(opened.fd);
     const isUsers = owner.uid !== 0 && stats.uid === owner.uid;
     if (stats.isFile() && (isUsers || isSameFile(stats, owner.atPlace))) return read(path);
     throw localError(
@@ -135,8 +135,6 @@ export function readOwned<T>(file: string, read: (path: string) => T): T {
   } catch (error) {
     if (error instanceof Error) error.message = error.message.replaceAll(path, file);
     throw error;
-  } finally {
-    closeSync(descriptor);
   }
 }
 

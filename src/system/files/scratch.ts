@@ -25,7 +25,7 @@ export async function withScratch<T>(
       if (code !== "ENOENT") throw error;
     }
     process.off("exit", remove);
-    pinned?.close();
+    pinned?.[Symbol.dispose]();
   };
   // A failed commit terminates the process immediately.
   process.once("exit", remove);
@@ -49,6 +49,6 @@ function removeContents(directory: string): void {
 function pinOwn(path: string): ReturnType<typeof pin> {
   const pinned = pin(path);
   if (statSync(pinned.path).uid === 0 && readdirSync(pinned.path).length === 0) return pinned;
-  pinned.close();
+  pinned[Symbol.dispose]();
   throw new Error("another user has replaced it");
 }

@@ -20,7 +20,7 @@ const MODE = 0o600;
 type Replacing = boolean | "afresh" | "content";
 
 /**
- * A file that gets its name only once it is complete and on disk. Until then it is `NAME.PID-TAG.part`, which `abandon`
+ * A file that gets its name only once it is complete and on disk. Until then it is `NAME.PID-TAG.part`, which disposing
  * removes, or else the next run. All methods reject with a ProgramError.
  */
 export class WholeFile {
@@ -51,14 +51,10 @@ export class WholeFile {
 
   /** Writes a file whose content is already in memory. With `content`, a given mode also overrides the umask and the old file's. */
   static async save(path: string, bytes: Uint8Array, replacing: Replacing, mode?: number): Promise<void> {
-    const file = await WholeFile.create(path, replacing, mode);
-    try {
-      if (replacing === "content" && mode !== undefined) await file.#part.chmod(mode);
-      await file.write(bytes);
-      await file.finish();
-    } finally {
-      await file.abandon();
-    }
+    await using file = await WholeFile.create(path, replacing, mode);
+    if (replacing === "content" && mode !== undefined) await file.#part.chmod(mode);
+    await file.write(bytes);
+    await file.finish();
   }
 
   /** Buffered, so a later call may report its failure. */
@@ -83,8 +79,8 @@ export class WholeFile {
     await local(this.#path, () => renameDurably(this.#partPath, this.#path));
   }
 
-  /** Safe to call after `finish`, whose result it keeps. */
-  async abandon(): Promise<void> {
+  /** Abandons the file, unless it is finished. */
+  async [Symbol.asyncDispose](): Promise<void> {
     await this.#part.close();
     await rm(this.#partPath, { force: true });
   }
@@ -109,13 +105,9 @@ async function createSuccessor(path: string, mode: number, replaced?: OutputFile
  * ProgramError if it cannot admit the readers of `replaced`.
  */
 export async function createDurably(path: string, text: string, replaced?: OutputFile): Promise<void> {
-  const file = await createSuccessor(path, MODE, replaced);
-  try {
-    await file.writeFile(text);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  await using file = await createSuccessor(path, MODE, replaced);
+  await file.writeFile(text);
+  await file.sync();
   await syncParent(path);
 }
 

@@ -8,7 +8,7 @@ const DELAY_MS_MAX = 2 ** 31 - 1;
 
 /** Event loop timers. They keep the process alive until canceled. */
 export class SystemTimers implements Timers {
-  after(delayMs: number, action: () => void): Timer {
+  after(delayMs: number, action: () => void): Timer & Disposable {
     let timeout: NodeJS.Timeout;
     let isUnref = false;
     const wait = (leftMs: number): void => {
@@ -19,18 +19,18 @@ export class SystemTimers implements Timers {
       if (isUnref) timeout.unref();
     };
     wait(delayMs);
-    return {
-      cancel: () => clearTimeout(timeout),
-      unref: () => {
-        isUnref = true;
-        timeout.unref();
-      },
+    const cancel = (): void => clearTimeout(timeout);
+    const unref = (): void => {
+      isUnref = true;
+      timeout.unref();
     };
+    return { cancel, unref, [Symbol.dispose]: cancel };
   }
 
-  every(periodMs: number, action: () => void): Timer {
+  every(periodMs: number, action: () => void): Timer & Disposable {
     const interval = setInterval(action, Math.min(periodMs, DELAY_MS_MAX));
-    return { cancel: () => clearInterval(interval) };
+    const cancel = (): void => clearInterval(interval);
+    return { cancel, [Symbol.dispose]: cancel };
   }
 
   soon(action: () => void): void {

@@ -28,6 +28,10 @@ export function onSignals<Name extends NodeJS.Signals>(
   };
 }
 
+export function ignoreSignals(names: readonly NodeJS.Signals[]): Disposable {
+  return { [Symbol.dispose]: onSignals(names, () => undefined) };
+}
+
 /**
  * Keeps SIGTERM fatal while other listeners come and go, until the returned function is called. Node drops a signal that has
  * arrived when its last listener is removed.
@@ -46,7 +50,7 @@ export function statusOf(end: number | NodeJS.Signals): ShellStatus {
 }
 
 /**
- * Catches termination signals until `release`, so that the caller can clean up first. A second Ctrl-C terminates the
+ * Catches termination signals until it is disposed, so that the caller can clean up first. A second Ctrl-C terminates the
  * process immediately.
  */
 export class EndSignals {
@@ -59,10 +63,14 @@ export class EndSignals {
     this.#over.abort();
     for (const listen of this.#listeners) listen(name);
   };
-  readonly release: () => void;
+  readonly #release: () => void;
 
   constructor(names = END_SIGNALS) {
-    this.release = onSignals(names, this.#onSignal);
+    this.#release = onSignals(names, this.#onSignal);
+  }
+
+  [Symbol.dispose](): void {
+    this.#release();
   }
 
   /** Aborted by the first signal. */

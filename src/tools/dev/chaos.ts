@@ -57,26 +57,22 @@ export class Chaos {
   async run(): Promise<ChaosReport> {
     const { access } = this.#cluster;
     const addresses = this.#cluster.addresses();
-    const judge = await openClient(access);
+    await using judge = await openClient(access);
     // Each client starts at a different node, so that followers also serve reads.
     const loads = Array.from({ length: CLIENTS }, async (_, index) => {
       const first = index % addresses.length;
-      const client = await openClient({
+      await using client = await openClient({
         ...access,
         endpoints: [...addresses.slice(first), ...addresses.slice(0, first)],
       });
-      await this.#checked(() => this.#load(client, index)).finally(() => client.close());
+      await this.#checked(() => this.#load(client, index));
     });
-    try {
-      await this.#checked(async () => {
-        while (!this.#options.signal.aborted && this.#violation === undefined) await this.#injectFault(judge);
-      });
-      this.#isLoading = false;
-      await Promise.all(loads);
-      if (this.#violation === undefined) await this.#checked(() => this.#checkEnd(judge));
-    } finally {
-      judge.close();
-    }
+    await this.#checked(async () => {
+      while (!this.#options.signal.aborted && this.#violation === undefined) await this.#injectFault(judge);
+    });
+    this.#isLoading = false;
+    await Promise.all(loads);
+    if (this.#violation === undefined) await this.#checked(() => this.#checkEnd(judge));
     return { ...this.#counts, violation: this.#violation };
   }
 

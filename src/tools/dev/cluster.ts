@@ -306,14 +306,12 @@ export class DevCluster {
   }
 
   async #withClient<T>(use: (client: Client) => Promise<T>): Promise<T> {
-    const client = await openClient(this.access);
+    await using client = await openClient(this.access);
     try {
       return await use(client);
     } catch (error) {
       if (!(error instanceof KvdError)) throw error;
       throw new Error(`the cluster in ${this.dir} is not ready: ${error.message}`, { cause: error });
-    } finally {
-      client.close();
     }
   }
 

@@ -6,6 +6,7 @@ import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import { FAULT_FILES } from "../../node/daemon/fault-file.ts";
 import type { Capture } from "../../node/recorder/capture.ts";
 import { encodeCapture, readCapture } from "../../node/recorder/capture-file.ts";
+import { closing } from "../../system/files/descriptors.ts";
 import { readOwned } from "../../system/files/owner.ts";
 import { formatTable } from "../../system/text/table.ts";
 import { type ClusterProbe, probeCluster } from "../monitor/cluster-probe.ts";
@@ -187,14 +188,10 @@ async function faultIn(path: string): Promise<Capture> {
 }
 
 function tailOf(path: string): string {
-  const file = openOwned(path);
-  try {
-    const bytes = fstatSync(file).size;
-    const tail = Buffer.alloc(Math.min(bytes, TAIL_BYTES));
-    const text = tail.toString("utf8", 0, readSync(file, tail, 0, tail.length, bytes - tail.length));
-    // Redaction would not recognize a line whose start is cut off.
-    return bytes > tail.length ? text.replace(/.*\n?/, "") : text;
-  } finally {
-    closeSync(file);
-  }
+  using file = closing(openOwned(path));
+  const bytes = fstatSync(file.fd).size;
+  const tail = Buffer.alloc(Math.min(bytes, TAIL_BYTES));
+  const text = tail.toString("utf8", 0, readSync(file.fd, tail, 0, tail.length, bytes - tail.length));
+  // Redaction would not recognize a line whose start is cut off.
+  return bytes > tail.length ? text.replace(/.*\n?/, "") : text;
 }

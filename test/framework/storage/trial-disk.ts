@@ -46,6 +46,6 @@ export function memorySink(): SeekableSink & { readonly pieces: readonly Uint8Ar
     write: async (piece) => void pieces.push(piece),
     rewriteStart: async (bytes) => pieces[0]?.set(bytes),
     finish: nothing,
-    abandon: nothing,
+    [Symbol.asyncDispose]: nothing,
   };
 }

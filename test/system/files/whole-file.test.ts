@@ -16,7 +16,7 @@ t.test("a file gets its name only when complete, and only its owner can read it"
   await file.write(BYTES);
   t.notOk(readdirSync(dir).includes("file"));
   await file.finish();
-  await file.abandon();
+  await file[Symbol.asyncDispose]();
   t.same(readdirSync(dir), ["file"]);
   t.equal(readFileSync(path, "utf8"), "contentcontent");
   t.equal(statSync(path).mode & 0o777, 0o600);
@@ -25,7 +25,7 @@ t.test("a file gets its name only when complete, and only its owner can read it"
 t.test("an abandoned write leaves no file, and keeps the old one", async (t) => {
   const file = await WholeFile.create(path, true);
   await file.write(BYTES);
-  await file.abandon();
+  await file[Symbol.asyncDispose]();
   t.same(readdirSync(dir), ["file"]);
   t.equal(readFileSync(path, "utf8"), "contentcontent");
 });
@@ -40,7 +40,7 @@ t.test("a file is replaced only on request, even if it appears during the write"
   const file = await WholeFile.create(late, false);
   writeFileSync(late, "another's");
   await t.rejects(file.finish(), { code: "file_exists" });
-  await file.abandon();
+  await file[Symbol.asyncDispose]();
   t.equal(readFileSync(late, "utf8"), "another's");
   t.same(readdirSync(dir), ["file", "late"]);
 });

@@ -41,18 +41,14 @@ export async function showLive(
   timeUp?: AbortSignal,
 ): Promise<ExitCode> {
   await subject.look();
-  const interruption = new EndSignals();
-  try {
-    const view = new LiveView(terminal, subject);
-    const onSignal = (): void => view.end(interruption.status ?? EXIT_CODES.interrupted);
-    interruption.signal.addEventListener("abort", onSignal);
-    timeUp?.addEventListener("abort", onSignal);
-    const status = await view.run();
-    timeUp?.throwIfAborted();
-    return status;
-  } finally {
-    interruption.release();
-  }
+  using interruption = new EndSignals();
+  const view = new LiveView(terminal, subject);
+  const onSignal = (): void => view.end(interruption.status ?? EXIT_CODES.interrupted);
+  interruption.signal.addEventListener("abort", onSignal);
+  timeUp?.addEventListener("abort", onSignal);
+  const status = await view.run();
+  timeUp?.throwIfAborted();
+  return status;
 }
 
 class LiveView {

@@ -64,12 +64,8 @@ export class JoinDirectory {
 
   retire(reason: string): Promise<void> {
     return inNodeDirectory(this.path, async (path) => {
-      const lock = await lockForInit(resolve(path));
-      try {
-        markRetired(path, reason);
-      } finally {
-        await lock.release();
-      }
+      await using _lock = await lockForInit(resolve(path));
+      markRetired(path, reason);
     });
   }
 

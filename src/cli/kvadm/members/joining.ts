@@ -130,15 +130,11 @@ export class Joining {
       if (!hasMajority(polled))
         return `${outageOf(polled) ?? "no quorum"}; start the missing members, or if a majority is permanently lost, see kvadm recover --help`;
       // The directory stays unlocked until here, so that an operator can restore into it.
-      const lock = await this.#directory.claim();
+      await using lock = await this.#directory.claim();
       if (lock === undefined) return "another command has created the directory";
-      try {
-        const outcome = await this.#nextStep(client, polled);
-        if (typeof outcome !== "string") await this.#directory.create(outcome);
-        return outcome;
-      } finally {
-        await lock.release();
-      }
+      const outcome = await this.#nextStep(client, polled);
+      if (typeof outcome !== "string") await this.#directory.create(outcome);
+      return outcome;
     });
   }
 

@@ -25,7 +25,7 @@ export async function withAdmin<T>(run: Run, use: (client: Client) => Promise<T>
   // The file also contains older key pairs, and only the node knows which one is active.
   for (const pair of [...pairs].reverse()) {
     const keyring = { pairs: [pair], clusterKeys, principalKeys: () => [] };
-    const client = await connect(
+    await using client = await connect(
       { endpoints, onlyEndpoints: true, timeoutMs: timeoutOf(run) },
       { keyring, credentials: { kind: "node", key: pair.publicKey } },
     );
@@ -34,8 +34,6 @@ export async function withAdmin<T>(run: Run, use: (client: Client) => Promise<T>
     } catch (error) {
       if (!hasCode(error, "forbidden")) throw error;
       refusal = error;
-    } finally {
-      client.close();
     }
   }
   const message = `the node does not accept the keys in ${directory}: -E must point to the directory's own node`;

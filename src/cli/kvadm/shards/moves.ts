@@ -54,27 +54,23 @@ export function moveProgress({ map, groups }: GroupPoll): string | undefined {
 export async function awaitMoves(run: Run, client: Client, start: ShardMap): Promise<ShardMap> {
   const timeoutMs = timeLimitOf(run);
   const endMs = performance.now() + (timeoutMs ?? Number.POSITIVE_INFINITY);
-  const progress = new ProgressLine(run.terminal, () => performance.now());
+  using progress = new ProgressLine(run.terminal, () => performance.now());
   let obstacle: { readonly text: string; readonly sinceMs: number; isTold: boolean } | undefined;
-  try {
-    for (; performance.now() < endMs; await pause(POLL_MS)) {
-      const poll = await look(client);
-      if (poll !== undefined && poll.map.move === undefined && misplaced(poll.map) === 0) return poll.map;
-      const text = obstacleOf(poll, start) ?? poll?.alarm;
-      if (text !== obstacle?.text)
-        obstacle = text === undefined ? undefined : { text, sinceMs: performance.now(), isTold: false };
-      const stuckMs = obstacle === undefined ? 0 : performance.now() - obstacle.sinceMs;
-      if (poll !== undefined && timeoutMs === undefined && stuckMs >= STUCK_MS) break;
-      if (obstacle?.isTold === false && stuckMs >= NOTE_MS) {
-        obstacle.isTold = true;
-        progress.clear();
-        print(run, { note: `kvadm: ${text}\n` });
-      }
-      if (poll === undefined || run.args.flag("quiet")) continue;
-      progress.show(1 - misplaced(poll.map) / Math.max(1, misplaced(start)), moveProgress(poll) ?? "");
+  for (; performance.now() < endMs; await pause(POLL_MS)) {
+    const poll = await look(client);
+    if (poll !== undefined && poll.map.move === undefined && misplaced(poll.map) === 0) return poll.map;
+    const text = obstacleOf(poll, start) ?? poll?.alarm;
+    if (text !== obstacle?.text)
+      obstacle = text === undefined ? undefined : { text, sinceMs: performance.now(), isTold: false };
+    const stuckMs = obstacle === undefined ? 0 : performance.now() - obstacle.sinceMs;
+    if (poll !== undefined && timeoutMs === undefined && stuckMs >= STUCK_MS) break;
+    if (obstacle?.isTold === false && stuckMs >= NOTE_MS) {
+      obstacle.isTold = true;
+      progress.clear();
+      print(run, { note: `kvadm: ${text}\n` });
     }
-  } finally {
-    progress.clear();
+    if (poll === undefined || run.args.flag("quiet")) continue;
+    progress.show(1 - misplaced(poll.map) / Math.max(1, misplaced(start)), moveProgress(poll) ?? "");
   }
   const reason = obstacle?.text ?? "the shards are still moving; check progress with kvadm shard ls";
   const message = `the shard map was updated, but ${reason}`;

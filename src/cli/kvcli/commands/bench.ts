@@ -129,17 +129,11 @@ async function bench(run: Run): Promise<ExitCode> {
   const members = await withClient(run, (client) => awaitMembers(client, timeoutOf(run), hasLeader));
   const space = spaceLimitFor(run, members, prefix.length + asked.valueBytes, asked.setsMax);
   const plan = fitted(run.args, asked, historyLimit(members), space);
-  const signals = new EndSignals();
-  try {
-    const { phases, sets } = await measure(run, plan, prefix, signals.signal);
-    if (run.session?.interrupt.aborted) throw interrupted();
-    if (phases.length > 0) report(run, plan, { phases, sets }, space);
-    return (
-      signals.status ?? (phases.some(({ errors }) => errors > 0) ? EXIT_CODES.negative : EXIT_CODES.done)
-    );
-  } finally {
-    signals.release();
-  }
+  using signals = new EndSignals();
+  const { phases, sets } = await measure(run, plan, prefix, signals.signal);
+  if (run.session?.interrupt.aborted) throw interrupted();
+  if (phases.length > 0) report(run, plan, { phases, sets }, space);
+  return signals.status ?? (phases.some(({ errors }) => errors > 0) ? EXIT_CODES.negative : EXIT_CODES.done);
 }
 
 interface Measured {

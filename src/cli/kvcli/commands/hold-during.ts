@@ -5,7 +5,7 @@ import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { runHeld } from "../../../system/processes/held-command.ts";
-import { EndSignals, onSignals, SERVICE_SIGNALS } from "../../../system/processes/signals.ts";
+import { EndSignals, ignoreSignals, SERVICE_SIGNALS } from "../../../system/processes/signals.ts";
 import type { Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
@@ -36,15 +36,15 @@ export async function holdDuring(
 ): Promise<ExitCode> {
   const isService = words.length > 0 || run.args.flag("until-signal");
   const job = { words, inherited: words.length === 0 ? {} : await jobEnvironment(run) };
-  const interruption = new EndSignals();
+  using interruption = new EndSignals();
   // A reload signal sent to every instance of a service must not kill the waiting ones.
-  const stopIgnoring = onSignals(isService ? SERVICE_SIGNALS : [], () => undefined);
+  using _ignored = ignoreSignals(isService ? SERVICE_SIGNALS : []);
   const inputEnd = new AbortController();
   if (!isService) void run.terminal.whenInputEnds(inputEnd.signal).then(() => inputEnd.abort());
   const end = AbortSignal.any([interruption.signal, inputEnd.signal]);
   const limitMs = timeLimitOf(run);
   const timeUp = new AbortController();
-  const timer =
+  using _timer =
     limitMs === undefined ? undefined : new SystemTimers().after(limitMs + GRACE_MS, () => timeUp.abort());
   try {
     return await withClient(run, async (client) => {
@@ -58,10 +58,7 @@ export async function holdDuring(
     if (interruption.status !== undefined && !(error instanceof ProgramError)) return interruption.status;
     throw error;
   } finally {
-    timer?.cancel();
     inputEnd.abort();
-    interruption.release();
-    stopIgnoring();
   }
 }
 

@@ -45,7 +45,7 @@ type Question = readonly [what: string, ask: () => Promise<unknown>];
 async function latency(run: Run): Promise<Result | ExitCode> {
   const count = run.args.integer("count", 1, COUNT_MAX) ?? COUNT;
   const typed = run.args.optionalText("prefix");
-  const signals = run.args.flag("writes") ? new EndSignals() : undefined;
+  using signals = run.args.flag("writes") ? new EndSignals() : undefined;
   let written: Uint8Array | undefined;
   signals?.signal.addEventListener("abort", () =>
     run.terminal.err("kvcli: deleting the test key; press Ctrl-C again to let it expire instead\n"),
@@ -80,7 +80,6 @@ async function latency(run: Run): Promise<Result | ExitCode> {
     throw error;
   } finally {
     if (written !== undefined) await remove(run, written);
-    signals?.release();
   }
 }
 
@@ -100,26 +99,22 @@ async function measure(
   count: number,
   signal: AbortSignal | undefined,
 ): Promise<readonly string[][]> {
-  const progress = new ProgressLine(terminal, () => performance.now());
+  using progress = new ProgressLine(terminal, () => performance.now());
   const rows: string[][] = [];
-  try {
-    for (const [what, ask] of questions) {
-      const latencies = new Latencies();
-      for (let done = 0; done <= count; done++) {
-        if (signal?.aborted) throw interrupted();
-        progress.show(done / count, what);
-        const startMs = performance.now();
-        await ask();
-        // Exclude the first request, which includes connection setup.
-        if (done > 0) latencies.record(performance.now() - startMs);
-      }
-      const { p50, p99, max } = latencies.percentiles();
-      rows.push([what, ...[latencies.minMs, p50, p99, max].map((ms) => ms.toFixed(3))]);
+  for (const [what, ask] of questions) {
+    const latencies = new Latencies();
+    for (let done = 0; done <= count; done++) {
+      if (signal?.aborted) throw interrupted();
+      progress.show(done / count, what);
+      const startMs = performance.now();
+      await ask();
+      // Exclude the first request, which includes connection setup.
+      if (done > 0) latencies.record(performance.now() - startMs);
     }
-    return rows;
-  } finally {
-    progress.clear();
+    const { p50, p99, max } = latencies.percentiles();
+    rows.push([what, ...[latencies.minMs, p50, p99, max].map((ms) => ms.toFixed(3))]);
   }
+  return rows;
 }
 
 /** Uses a separate client, because Ctrl-C at the prompt closes the session's clients. */

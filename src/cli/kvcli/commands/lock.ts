@@ -219,10 +219,11 @@ async function showLeader(run: Run, name: string): Promise<Result> {
 }
 
 async function observe(run: Run, name: string): Promise<ExitCode> {
-  const interruption = new EndSignals();
+  using interruption = new EndSignals();
   const timeoutMs = timeLimitOf(run);
   const over = new AbortController();
-  const timer = timeoutMs === undefined ? undefined : new SystemTimers().after(timeoutMs, () => over.abort());
+  using _timer =
+    timeoutMs === undefined ? undefined : new SystemTimers().after(timeoutMs, () => over.abort());
   const line = run.session === undefined ? [] : [run.session.interrupt];
   const signal = AbortSignal.any([interruption.signal, over.signal, ...line]);
   try {
@@ -238,9 +239,6 @@ async function observe(run: Run, name: string): Promise<ExitCode> {
   } catch (error) {
     if (interruption.status === undefined || error instanceof ProgramError) throw error;
     return interruption.status;
-  } finally {
-    timer?.cancel();
-    interruption.release();
   }
 }
 

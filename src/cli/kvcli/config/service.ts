@@ -3,7 +3,7 @@ import type { State } from "../../../client/watches/states.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { pause } from "../../../system/io/system-timers.ts";
 import { runHeld } from "../../../system/processes/held-command.ts";
-import { EndSignals, onSignals } from "../../../system/processes/signals.ts";
+import { EndSignals, ignoreSignals, onSignals } from "../../../system/processes/signals.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
@@ -51,23 +51,18 @@ export async function runService(run: Run): Promise<ExitCode> {
     return variablesOf(items.values(), prefix, allowed);
   };
   const inherited = await jobEnvironment(run);
-  const interruption = new EndSignals(["SIGINT", "SIGTERM"]);
+  using interruption = new EndSignals(["SIGINT", "SIGTERM"]);
   // A reload signal must not end kvcli while no command runs.
-  const stopIgnoring = onSignals(RELOAD_SIGNALS, () => undefined);
-  try {
-    const status = await withClient(run, async (client) => {
-      using follower = await Follower.start(run, client, {
-        keys: { prefix },
-        read,
-        signal: interruption.signal,
-      });
-      return follower && (await supervise(run, follower, { words, inherited, splayMs, interruption }));
+  using _ignored = ignoreSignals(RELOAD_SIGNALS);
+  const status = await withClient(run, async (client) => {
+    using follower = await Follower.start(run, client, {
+      keys: { prefix },
+      read,
+      signal: interruption.signal,
     });
-    return status ?? interruption.status ?? EXIT_CODES.done;
-  } finally {
-    interruption.release();
-    stopIgnoring();
-  }
+    return follower && (await supervise(run, follower, { words, inherited, splayMs, interruption }));
+  });
+  return status ?? interruption.status ?? EXIT_CODES.done;
 }
 
 /** Resolves to the command's exit code, or to undefined after a signal between two runs. */

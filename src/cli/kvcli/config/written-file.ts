@@ -54,13 +54,9 @@ export async function keepWritten(
   using follower = await Follower.start(run, client, { keys, read, signal });
   if (follower === undefined) return;
   const limitMs = timeLimitOf(run);
-  const timer =
+  using _timer =
     limitMs === undefined ? undefined : new SystemTimers().after(limitMs, () => follower[Symbol.dispose]());
-  try {
-    await deliverAll(run, follower, { keys, signal, job, quietMs });
-  } finally {
-    timer?.cancel();
-  }
+  await deliverAll(run, follower, { keys, signal, job, quietMs });
 }
 
 async function deliverAll(

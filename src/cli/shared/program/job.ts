@@ -12,8 +12,8 @@ export async function runJob<T>(
   consequence: string,
   work: (job: Job, clearProgress: () => void) => Promise<T>,
 ): Promise<T> {
-  const interruption = new EndSignals();
-  const progress = new ProgressLine(run.terminal, () => performance.now());
+  using interruption = new EndSignals();
+  using progress = new ProgressLine(run.terminal, () => performance.now());
   const onProgress: Job["onProgress"] = (fraction, what) => {
     if (!run.args.flag("quiet")) progress.show(fraction, what);
   };
@@ -27,8 +27,5 @@ export async function runJob<T>(
   } catch (error) {
     const { status } = interruption;
     throw status === undefined ? error : new Interrupted(`interrupted; ${consequence}`, status, error);
-  } finally {
-    progress.clear();
-    interruption.release();
   }
 }

@@ -47,14 +47,10 @@ export async function withClient<T>(run: Run, use: (client: Client) => Promise<T
       throw new KvdError({ ...error.failure, message: `${error.message}; ${await keyAdvice(run)}` });
     });
   if (run.session !== undefined) return withShared(run.session, run.timeUp, options, explained);
-  const client = await openAccess(options);
+  await using client = await openAccess(options);
   run.timeUp?.addEventListener("abort", () => client.close());
-  try {
-    run.timeUp?.throwIfAborted();
-    return await explained(client);
-  } finally {
-    client.close();
-  }
+  run.timeUp?.throwIfAborted();
+  return await explained(client);
 }
 
 async function withShared<T>(

@@ -20,14 +20,12 @@ export function timeLimited(handler: Handler, isEndless = false): Handler {
     if (limitMs === undefined) return handler(run);
     const limit = new AbortController();
     const timeUp = limit.signal;
-    const timer = new SystemTimers().after(limitMs + GRACE_MS, () => limit.abort());
+    using _timer = new SystemTimers().after(limitMs + GRACE_MS, () => limit.abort());
     try {
       return await handler({ ...run, timeUp });
     } catch (cause) {
       if (timeUp.aborted && isEndless) return EXIT_CODES.done;
       throw timeUp.aborted ? notFinished(run, cause) : cause;
-    } finally {
-      timer.cancel();
     }
   };
 }

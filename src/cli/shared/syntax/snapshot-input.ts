@@ -106,18 +106,13 @@ export async function readSnapshotFile<Value>(run: Run, reading: SnapshotReading
 }
 
 async function* withProgress(run: Run, pieces: Pieces, doing: string, all: number | undefined): Input {
-  const progress = new ProgressLine(run.terminal, () => performance.now());
+  using progress = new ProgressLine(run.terminal, () => performance.now());
   const isQuiet = run.args.flag("quiet");
   let read = 0;
-  try {
-    for await (const piece of pieces) {
-      yield piece;
-      read += piece.length;
-      if (!isQuiet)
-        progress.show(all ? read / all : undefined, `${doing} ${(read / 2 ** 20).toFixed(0)} MiB`);
-    }
-  } finally {
-    progress.clear();
+  for await (const piece of pieces) {
+    yield piece;
+    read += piece.length;
+    if (!isQuiet) progress.show(all ? read / all : undefined, `${doing} ${(read / 2 ** 20).toFixed(0)} MiB`);
   }
 }
 

@@ -32,6 +32,10 @@ export class ProgressLine {
     this.#isShown = false;
     this.#shownMs = Number.NEGATIVE_INFINITY;
   }
+
+  [Symbol.dispose](): void {
+    this.clear();
+  }
 }
 
 function barOf(fraction: number): string {

@@ -60,6 +60,10 @@ export class DirectoryLock {
     }
     this.#lock.release();
   }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.release();
+  }
 }
 
 /**

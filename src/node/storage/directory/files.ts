@@ -94,12 +94,8 @@ function isFull(path: string): boolean {
 }
 
 async function syncInBackground(path: string): Promise<void> {
-  const file = await open(path, "r");
-  try {
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, "r");
+  await file.sync();
 }
 
 /** The statfs(2) types of btrfs, ZFS and bcachefs. */

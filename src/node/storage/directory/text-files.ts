@@ -76,12 +76,8 @@ export async function replaceOffline(
   directory: string,
   files: readonly (readonly [name: string, text: string])[],
 ): Promise<void> {
-  const lock = await DirectoryLock.take(directory);
-  try {
-    for (const [name, text] of files) replaceFile(directory, name, text);
-  } finally {
-    await lock.release();
-  }
+  await using _lock = await DirectoryLock.take(directory);
+  for (const [name, text] of files) replaceFile(directory, name, text);
 }
 
 export function readIfPresent(directory: string, name: string): string | undefined {

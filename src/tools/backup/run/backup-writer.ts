@@ -135,6 +135,10 @@ export class BackupWriter {
     this.#lock = undefined;
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   /** Locks a closed directory again for the duration of `work`. */
   async whileLocked<Result>(work: () => Promise<Result>): Promise<Result> {
     this.#lock = locked(this.path, this.#disk);

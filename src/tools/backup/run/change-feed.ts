@@ -54,14 +54,12 @@ export async function passTime(client: Client, wallMs: number, signal: AbortSign
 /** A position after every change acknowledged so far. Waits for any large range delete to finish. */
 export async function presentPosition(client: Client, signal: AbortSignal): Promise<Position> {
   for (;;) {
-    const watch = client.watch({ signal });
+    await using watch = client.watch({ signal });
     try {
       const revision = await watch.started;
       return positionOf(watch.cursor) ?? revision;
     } catch (error) {
       if (!isStillDeleting(error)) throw error;
-    } finally {
-      watch.close();
     }
   }
 }

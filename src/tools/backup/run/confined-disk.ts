@@ -15,12 +15,8 @@ export function confinedDisk(directory: string, reachable: string): BackupDisk {
       ? withPinned(dirname(real(path)), (parent) => act(join(parent, basename(path))))
       : act(real(path));
   const confinedSync = (path: string, act: (path: string) => void): void => {
-    const parent = isNested(path) ? pin(dirname(real(path))) : undefined;
-    try {
-      act(parent === undefined ? real(path) : join(parent.path, basename(path)));
-    } finally {
-      parent?.close();
-    }
+    using parent = isNested(path) ? pin(dirname(real(path))) : undefined;
+    act(parent === undefined ? real(path) : join(parent.path, basename(path)));
   };
   const isBehindLink = (path: string): boolean =>
     isNested(path) && !lstatSync(dirname(real(path)), { throwIfNoEntry: false })?.isDirectory();
@@ -35,7 +31,7 @@ export function confinedDisk(directory: string, reachable: string): BackupDisk {
     tryLock: (path) => disk.tryLock(real(path)),
     // A symlinked generation fails verification, so the run starts a new one.
     pieces(path) {
-      pin(dirname(real(path))).close();
+      pin(dirname(real(path)))[Symbol.dispose]();
       return disk.pieces(real(path));
     },
     makeDirectory: (path) => confinedSync(path, disk.makeDirectory),

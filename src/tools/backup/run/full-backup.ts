@@ -40,7 +40,7 @@ export async function addFullBackup(
     const sink = {
       write: withinRoom(context, write),
       finish: async () => undefined,
-      abandon: async () => undefined,
+      [Symbol.asyncDispose]: async () => undefined,
     };
     const { manifest } = await saveWhole(sink, undefined, { ...context, maxAgeMs: 0, needsQuorum: true });
     const { revision, keyCount: keys } = manifest.machine;

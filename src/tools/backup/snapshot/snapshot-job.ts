@@ -25,7 +25,7 @@ import { SystemCrypto } from "../../../system/io/system-crypto.ts";
 const crypto = new SystemCrypto();
 
 /** The destination of a snapshot. */
-export type Sink = Pick<WholeFile, "write" | "finish" | "abandon">;
+export type Sink = Pick<WholeFile, "write" | "finish"> & AsyncDisposable;
 export type SeekableSink = Sink & Pick<WholeFile, "rewriteStart">;
 
 /** A snapshot that is not split into chunks yet, so its manifest does not describe them. */
@@ -64,6 +64,7 @@ export async function writeRows(
   sink: SeekableSink,
   job: Job,
 ): Promise<SnapshotManifest> {
+  await using _sink = sink;
   let progress = STREAM_START;
   const write = async (streams: readonly Uint8Array[], isEnd: boolean): Promise<void> => {
     job.signal.throwIfAborted();
@@ -71,47 +72,40 @@ export async function writeRows(
     progress = cut.progress;
     for (const { chunk } of cut.sealed) for (const part of fileChunk(chunk)) await sink.write(part);
   };
-  try {
-    const headerBytes = fileHeader(crypto, draft, 0).length;
-    await sink.write(new Uint8Array(headerBytes));
-    let keys = 0;
-    for await (const page of rows()) {
-      await write([streamOf(page)], false);
-      if (page[0]?.table !== "keys") continue;
-      keys += page.length;
-      job.onProgress(keys / draft.machine.keyCount, `${keys} of ${draft.machine.keyCount} keys written`);
-    }
-    await write([], true);
-    const { chunks, bytes, chain } = progress;
-    const manifest = makeManifest(crypto, { ...draft, chunks, bytes, chain });
-    const header = fileHeader(crypto, manifest, Date.now());
-    assert(header.length === headerBytes, "the header fits the space reserved for it");
-    await sink.write(fileTrailer(crypto, header, chain));
-    await sink.rewriteStart(header);
-    await sink.finish();
-    return manifest;
-  } finally {
-    await sink.abandon();
+  const headerBytes = fileHeader(crypto, draft, 0).length;
+  await sink.write(new Uint8Array(headerBytes));
+  let keys = 0;
+  for await (const page of rows()) {
+    await write([streamOf(page)], false);
+    if (page[0]?.table !== "keys") continue;
+    keys += page.length;
+    job.onProgress(keys / draft.machine.keyCount, `${keys} of ${draft.machine.keyCount} keys written`);
   }
+  await write([], true);
+  const { chunks, bytes, chain } = progress;
+  const manifest = makeManifest(crypto, { ...draft, chunks, bytes, chain });
+  const header = fileHeader(crypto, manifest, Date.now());
+  assert(header.length === headerBytes, "the header fits the space reserved for it");
+  await sink.write(fileTrailer(crypto, header, chain));
+  await sink.rewriteStart(header);
+  await sink.finish();
+  return manifest;
 }
 
 /** Verifies a snapshot while writing it. Commits the sink on success and aborts it on failure. */
 export async function writeSnapshot(snapshot: SnapshotStream, sink: Sink, job: Job): Promise<void> {
+  await using _sink = sink;
   const { manifest, chunks, isVerified } = snapshot;
   const header = fileHeader(crypto, manifest, Date.now());
-  try {
-    await sink.write(header);
-    let written = 0;
-    for await (const chunk of isVerified ? chunks : verifiedChunks(snapshot)) {
-      job.signal.throwIfAborted();
-      for (const part of fileChunk(chunk)) await sink.write(part);
-      collectSpentBuffers();
-      written++;
-      job.onProgress(written / manifest.chunks, `${written} of ${manifest.chunks} chunks written`);
-    }
-    await sink.write(fileTrailer(crypto, header, manifest.chain));
-    await sink.finish();
-  } finally {
-    await sink.abandon();
+  await sink.write(header);
+  let written = 0;
+  for await (const chunk of isVerified ? chunks : verifiedChunks(snapshot)) {
+    job.signal.throwIfAborted();
+    for (const part of fileChunk(chunk)) await sink.write(part);
+    collectSpentBuffers();
+    written++;
+    job.onProgress(written / manifest.chunks, `${written} of ${manifest.chunks} chunks written`);
   }
+  await sink.write(fileTrailer(crypto, header, manifest.chain));
+  await sink.finish();
 }

@@ -143,7 +143,11 @@ async function accessChange(
     if (changes === principals.filter(({ id, role }) => role === "backup" && isBackupPrincipal(id)).length)
       return undefined;
     const nothing = async () => undefined;
-    const { access } = await saveTo({ write: nothing, finish: nothing, abandon: nothing }, client, migration);
+    const { access } = await saveTo(
+      { write: nothing, finish: nothing, [Symbol.asyncDispose]: nothing },
+      client,
+      migration,
+    );
     if (accessDigest(access) === origin.access) return undefined;
     return `users or roles ${origin.access ? "have" : "may have"} changed in kvd, which etcd's files lack`;
   } catch (error) {

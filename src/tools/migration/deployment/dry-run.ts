@@ -152,15 +152,13 @@ async function liveFile(
   const path = databasePath(member);
   let refusal: unknown;
   if (!isStopped(member)) {
-    const source = await sourceOf(flags, login, { timeoutMs: ETCD_MS, signal: job.signal });
+    using source = await sourceOf(flags, login, { timeoutMs: ETCD_MS, signal: job.signal });
     try {
       await source.cluster();
       return await receiveEtcdFile(source.snapshot(job), directory);
     } catch (error) {
       if (!(error instanceof ProgramError && error.code.startsWith("etcd_"))) throw error;
       refusal = error;
-    } finally {
-      source.close();
     }
   }
   for (let attempts = 1; ; attempts++) {

@@ -201,39 +201,35 @@ async function placeOf({ named, own }: Judged): Promise<Pick<PlanBody, "source" 
 
 /** The trial reads a snapshot as the migration will read the real file, so it fails for the same reasons. */
 async function askEtcd(own: Configuration, { login, timeoutMs }: PlanRequest, job: Job): Promise<LiveEtcd> {
-  const source = await sourceOf(own.flags, loginOf(login, isObserved(own) ? own.variables : undefined), {
+  using source = await sourceOf(own.flags, loginOf(login, isObserved(own) ? own.variables : undefined), {
     timeoutMs,
     signal: job.signal,
   });
+  const cluster = await source.cluster();
+  const file = await receiveEtcdFile(source.snapshot(job), tmpdir());
+  const ids = listedIds(file);
+  const problems = [...corruptionProblems(file)];
+  const store = await ScratchFile.during(tmpdir(), (scratch) => readEtcdStore(file, scratch, job)).finally(
+    () => file.close(),
+  );
   try {
-    const cluster = await source.cluster();
-    const file = await receiveEtcdFile(source.snapshot(job), tmpdir());
-    const ids = listedIds(file);
-    const problems = [...corruptionProblems(file)];
-    const store = await ScratchFile.during(tmpdir(), (scratch) => readEtcdStore(file, scratch, job)).finally(
-      () => file.close(),
-    );
-    try {
-      store.census.demandFit();
-    } catch (error) {
-      if (!(error instanceof ProgramError)) throw error;
-      problems.push(...error.message.split("\n"));
-    }
-    return {
-      ...cluster,
-      members: cluster.members.toSorted((left, right) => left.name.localeCompare(right.name)),
-      revision: store.keys.revision,
-      keys: store.census.keys,
-      leases: store.leases.size,
-      users: store.auth.users.map(({ name }) => name),
-      isAuthOn: store.auth.isEnabled,
-      bytes: file.bytes,
-      listedIds: ids,
-      problems,
-    };
-  } finally {
-    source.close();
+    store.census.demandFit();
+  } catch (error) {
+    if (!(error instanceof ProgramError)) throw error;
+    problems.push(...error.message.split("\n"));
   }
+  return {
+    ...cluster,
+    members: cluster.members.toSorted((left, right) => left.name.localeCompare(right.name)),
+    revision: store.keys.revision,
+    keys: store.census.keys,
+    leases: store.leases.size,
+    users: store.auth.users.map(({ name }) => name),
+    isAuthOn: store.auth.isEnabled,
+    bytes: file.bytes,
+    listedIds: ids,
+    problems,
+  };
 }
 
 function doubleProblems(sources: readonly string[], owners: readonly Member[]): readonly string[] {

@@ -292,8 +292,8 @@ async function rehearse(
       await trialMember(member, directory),
       performance.now(),
     ];
-    const sink = await WholeFile.create(path, "afresh");
-    const reasons = await saveChecked(migration, journal, sink).finally(() => sink.abandon());
+    await using sink = await WholeFile.create(path, "afresh");
+    const reasons = await saveChecked(migration, journal, sink);
     await restore(migration, { member: trial, members: [trial] }, { restorer, path });
     const pauseMs = performance.now() - startMs;
     reasons.push(...(await quotaProblems(migration, member, statSync(path).size)));
@@ -387,24 +387,20 @@ async function save(
   path: string,
 ): Promise<number> {
   await meeting.gather("closed the etcd listener", (note) => note.isClosed);
-  const sink = await WholeFile.create(path, "afresh");
-  const saving = asAdmin(migration.plan, members, async (client) => {
+  await using sink = await WholeFile.create(path, "afresh");
+  const { manifest } = await asAdmin(migration.plan, members, async (client) => {
     await untilServing(migration, client);
     return saveTo(sink, client, migration);
   });
-  return (await saving.finally(() => sink.abandon())).manifest.machine.revision;
+  return manifest.machine.revision;
 }
 
 /** Returns the file's revision. */
 async function fetch(meeting: Meeting, saver: string, path: string): Promise<number> {
   const revisions = await meeting.gather("saved the data for etcd", (note) => note.fileRevision, [saver]);
-  const file = await WholeFile.create(path, "afresh");
-  try {
-    for await (const piece of meeting.fetch(saver)) await file.write(piece);
-    await file.finish();
-  } finally {
-    await file.abandon();
-  }
+  await using file = await WholeFile.create(path, "afresh");
+  for await (const piece of meeting.fetch(saver)) await file.write(piece);
+  await file.finish();
   return present(revisions.get(saver), "it has answered");
 }
 

@@ -133,7 +133,7 @@ async function rehearseUntilStop(
   const signal = AbortSignal.any([job.signal, stop.signal]);
   // While root acts as the node's user, it cannot open etcd's file.
   const isItself = (): boolean => process.geteuid?.() === process.getuid?.();
-  const looking = setInterval(() => isItself() && isStopped(own.member) && stop.abort(), LOOK_EVERY_MS);
+  using _looking = setInterval(() => isItself() && isStopped(own.member) && stop.abort(), LOOK_EVERY_MS);
   try {
     const rehearsed = await recordedDryRun({ ...migration, job: { ...job, signal } }, own, prepared, call);
     call.isReady = true;
@@ -161,8 +161,6 @@ async function rehearseUntilStop(
     job.onProgress(undefined, "waiting for etcd to stop");
     while (!stop.signal.aborted) await pause(LOOK_EVERY_MS, job.signal);
     return call.isReady;
-  } finally {
-    clearInterval(looking);
   }
 }
 

@@ -121,6 +121,10 @@ export class EtcdSource {
     }
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   close(): void {
     for (const client of this.#clients) client.close();
   }

@@ -53,7 +53,7 @@ t.test(
     const timers = new SystemTimers();
     timers.every = (_periodMs, action) => {
       tick = action;
-      return { cancel: () => undefined };
+      return { cancel() {}, [Symbol.dispose]() {} };
     };
     new HangGuard({ timers, fatal, diskTimeoutMs: 10_000 }, "state").begin();
     const seconds = (count: number): void => {

@@ -117,7 +117,7 @@ async function backUp(run: Run): Promise<Result> {
       : "packaged";
   const inDirectory = <T>(work: (reachable: string) => Promise<T>): Promise<T> =>
     inNodeDirectory(path, work, owners);
-  const writer = await inDirectory((reachable) => BackupWriter.open(path, confinedDisk(path, reachable)));
+  using writer = await inDirectory((reachable) => BackupWriter.open(path, confinedDisk(path, reachable)));
   try {
     rememberDirectory(run.terminal.environment, path);
     return await runJob(run, "earlier backups are intact", (job) =>
@@ -142,8 +142,6 @@ async function backUp(run: Run): Promise<Result> {
     );
   } catch (error) {
     throw explained(error);
-  } finally {
-    writer.close();
   }
 }
 
@@ -171,17 +169,13 @@ function uploadsTo(remote: Rclone, run: Run, context: BackupContext): Uploads {
 async function saveCycles(run: Run, everyMs: number, context: RunContext): Promise<Result> {
   const follows = run.args.flag("follow");
   const cycles = new Cycles(context);
-  const renewals = new SystemTimers().every(HOLD_RENEWAL_MS, () => void cycles.renewHolds());
-  try {
-    const cycle = await (follows ? nextWithRoom(run, cycles, everyMs, context) : cycles.next());
-    if (cycle.lacksKeepRule) context.job.onNote(NO_KEEP_RULE);
-    const first = resultOf(context.writer.path, cycle);
-    if (!follows) return context.uploads ? await uploadOnce(run, cycle, context.uploads, context) : first;
-    printResult(run, first);
-    return await follow(run, cycles, everyMs, context).finally(() => saveLastCycle(run, cycles, context));
-  } finally {
-    renewals.cancel();
-  }
+  using _renewals = new SystemTimers().every(HOLD_RENEWAL_MS, () => void cycles.renewHolds());
+  const cycle = await (follows ? nextWithRoom(run, cycles, everyMs, context) : cycles.next());
+  if (cycle.lacksKeepRule) context.job.onNote(NO_KEEP_RULE);
+  const first = resultOf(context.writer.path, cycle);
+  if (!follows) return context.uploads ? await uploadOnce(run, cycle, context.uploads, context) : first;
+  printResult(run, first);
+  return await follow(run, cycles, everyMs, context).finally(() => saveLastCycle(run, cycles, context));
 }
 
 /** Uploads after a single backup. The directory is unlocked meanwhile, so that a slow remote holds up no other run. */
@@ -232,22 +226,18 @@ async function saveLastCycle(run: Run, cycles: Cycles, { job, writer, uploads }:
   if (!job.signal.aborted) return;
   const limit = new AbortController();
   const { signal } = limit;
-  const timer = new SystemTimers().after(LAST_CYCLE_MS, () => limit.abort());
+  using _timer = new SystemTimers().after(LAST_CYCLE_MS, () => limit.abort());
   const report =
     (what: string) =>
     (error: unknown): undefined => {
       if (!(error instanceof Error)) throw error;
       job.onNote(`${what}: ${signal.aborted ? "timed out" : hintedMessage(error)}`);
     };
-  try {
-    const cycle = await cycles
-      .finish({ ...job, signal })
-      .catch(report("the changes since the last incremental backup are not saved"));
-    if (cycle !== undefined) printResult(run, resultOf(writer.path, cycle));
-    await uploads?.once({ ...job, signal }).catch(report("the last upload did not finish"));
-  } finally {
-    timer.cancel();
-  }
+  const cycle = await cycles
+    .finish({ ...job, signal })
+    .catch(report("the changes since the last incremental backup are not saved"));
+  if (cycle !== undefined) printResult(run, resultOf(writer.path, cycle));
+  await uploads?.once({ ...job, signal }).catch(report("the last upload did not finish"));
 }
 
 function explained(error: unknown): unknown {

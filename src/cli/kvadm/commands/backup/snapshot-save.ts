@@ -87,27 +87,24 @@ export async function withSource<Value>(run: Run, use: (source: Source) => Promi
 }
 
 async function saveTo(run: Run, file: string, fetching: Fetching): Promise<Saved> {
-  const sink = file === "-" ? standardOutput(run) : await WholeFile.create(file, run.args.flag("force"));
-  try {
-    if (run.args.optionalText("format") !== "etcd")
-      return await saveWhole(sink, file === "-" ? undefined : file, fetching);
-    const hasKeys = await isEncrypted(run);
-    const saved = await saveForEtcd(
-      sink,
-      file === "-" ? tmpdir() : dirname(file),
-      fetching,
-      (access, members) => {
-        if (!run.args.flag("allow-wider-access"))
-          refuseWiderAccess(access, hasKeys && !members.some(trustsAuthority));
-      },
-    );
-    for (const { kind, text } of saved.access.findings)
-      if (kind === "advice") print(run, { note: `kvadm: ${text}\n` });
-      else fetching.job.onNote(text);
-    return saved;
-  } finally {
-    await sink.abandon();
-  }
+  await using sink =
+    file === "-" ? standardOutput(run) : await WholeFile.create(file, run.args.flag("force"));
+  if (run.args.optionalText("format") !== "etcd")
+    return await saveWhole(sink, file === "-" ? undefined : file, fetching);
+  const hasKeys = await isEncrypted(run);
+  const saved = await saveForEtcd(
+    sink,
+    file === "-" ? tmpdir() : dirname(file),
+    fetching,
+    (access, members) => {
+      if (!run.args.flag("allow-wider-access"))
+        refuseWiderAccess(access, hasKeys && !members.some(trustsAuthority));
+    },
+  );
+  for (const { kind, text } of saved.access.findings)
+    if (kind === "advice") print(run, { note: `kvadm: ${text}\n` });
+    else fetching.job.onNote(text);
+  return saved;
 }
 
 function trustsAuthority({ status }: PolledMember): boolean {
@@ -141,7 +138,7 @@ function standardOutput({ terminal }: Run): Sink {
     const message = "standard output was closed before the snapshot was complete";
     throw localError("output", message);
   };
-  return { write, finish: () => write(new Uint8Array(0)), abandon: async () => undefined };
+  return { write, finish: () => write(new Uint8Array(0)), [Symbol.asyncDispose]: async () => undefined };
 }
 
 /** The result goes to stderr if stdout carries the snapshot. */

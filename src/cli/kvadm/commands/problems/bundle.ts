@@ -58,31 +58,27 @@ async function bundle(run: Run): Promise<Result | ExitCode> {
   refuseRemote(file, "the file");
   if (file === "-" && run.terminal.isOutputTty)
     throw usageError("cannot write an archive to a terminal: specify a file, or redirect standard output");
-  const sink = file === "-" ? undefined : await WholeFile.create(file, run.args.flag("force"));
-  try {
-    // Loaded lazily, because no other kvadm command needs the gateway.
-    const { nodeMetrics } = await import("../../../../gateway/http-api/monitoring/node-metrics.ts");
-    const gathered = await gatherBundle({
-      configs: run.args.texts("config"),
-      logs: run.args.texts("log"),
-      directory: run.args.optionalText("data-dir") ?? ".",
-      timeoutMs: timeoutOf(run),
-      metricsOf: nodeMetrics,
-      withClient: (use) => withClient(run, use),
-    });
-    const archive = new Uint8Array(gzipSync(tarOf(filesOf(root, gathered, now), now.getTime())));
-    for (const line of gathered.missing) warn(run, `not included: ${line}`);
-    if (sink === undefined) {
-      run.terminal.out(archive);
-      await run.terminal.flushed();
-      return EXIT_CODES.done;
-    }
-    await sink.write(archive);
-    await sink.finish();
-    return resultOf(file, { bytes: archive.length, gathered });
-  } finally {
-    await sink?.abandon();
+  await using sink = file === "-" ? undefined : await WholeFile.create(file, run.args.flag("force"));
+  // Loaded lazily, because no other kvadm command needs the gateway.
+  const { nodeMetrics } = await import("../../../../gateway/http-api/monitoring/node-metrics.ts");
+  const gathered = await gatherBundle({
+    configs: run.args.texts("config"),
+    logs: run.args.texts("log"),
+    directory: run.args.optionalText("data-dir") ?? ".",
+    timeoutMs: timeoutOf(run),
+    metricsOf: nodeMetrics,
+    withClient: (use) => withClient(run, use),
+  });
+  const archive = new Uint8Array(gzipSync(tarOf(filesOf(root, gathered, now), now.getTime())));
+  for (const line of gathered.missing) warn(run, `not included: ${line}`);
+  if (sink === undefined) {
+    run.terminal.out(archive);
+    await run.terminal.flushed();
+    return EXIT_CODES.done;
   }
+  await sink.write(archive);
+  await sink.finish();
+  return resultOf(file, { bytes: archive.length, gathered });
 }
 
 function filesOf(root: string, gathered: Bundle, now: Date): readonly TarFile[] {

@@ -50,22 +50,18 @@ async function trust(run: Run): Promise<Result> {
   if (key === undefined)
     throw usageError("the key must be 64 hexadecimal digits; kvadm member key prints it on a current member");
   const { address, ...root } = await localRootOf(run);
-  const client = await openRootClient({ endpoints: [address], timeoutMs: timeoutOf(run) }, root);
-  try {
-    await client.operator.trustPeer(address, key);
-    print(run, { note: `kvadm: ${root.name} trusts the peer; waiting for it to rejoin\n` });
-    const rejoined = await findsLeader(client, address, timeLimitOf(run) ?? REJOIN_MS);
-    return {
-      kind: "peer_trusted",
-      json: { node: root.name, key: toHex(key), rejoined },
-      text: rejoined
-        ? `${root.name} has rejoined the cluster\n`
-        : `${root.name} is still catching up, or the cluster has no leader; see kvadm status on the peer\n`,
-      status: rejoined ? EXIT_CODES.done : EXIT_CODES.unhealthy,
-    };
-  } finally {
-    client.close();
-  }
+  await using client = await openRootClient({ endpoints: [address], timeoutMs: timeoutOf(run) }, root);
+  await client.operator.trustPeer(address, key);
+  print(run, { note: `kvadm: ${root.name} trusts the peer; waiting for it to rejoin\n` });
+  const rejoined = await findsLeader(client, address, timeLimitOf(run) ?? REJOIN_MS);
+  return {
+    kind: "peer_trusted",
+    json: { node: root.name, key: toHex(key), rejoined },
+    text: rejoined
+      ? `${root.name} has rejoined the cluster\n`
+      : `${root.name} is still catching up, or the cluster has no leader; see kvadm status on the peer\n`,
+    status: rejoined ? EXIT_CODES.done : EXIT_CODES.unhealthy,
+  };
 }
 
 /** A node names the leader only once its own log lists that member. */

@@ -267,12 +267,9 @@ async function add(run: Run): Promise<ExitCode> {
 }
 
 async function awaitVote(run: Run, client: Client, name: string): Promise<void> {
-  const progress = new ProgressLine(run.terminal, () => performance.now());
-  try {
-    for await (const line of untilVoter(client, name, timeLimitOf(run))) progress.show(undefined, line);
-  } finally {
-    progress.clear();
-  }
+  using progress = new ProgressLine(run.terminal, () => performance.now());
+  for await (const line of untilVoter(client, name, timeLimitOf(run))) progress.show(undefined, line);
+  progress.clear();
   print(run, { note: `kvadm: ${name} has caught up and is now a voter\n` });
 }
 

@@ -83,26 +83,22 @@ export function etcdctlVariables(cluster: DevCluster): readonly string[] {
 }
 
 async function show(run: Run, cluster: DevCluster, interrupt: Promise<unknown>): Promise<void> {
-  const client = await openClient({ endpoints: cluster.addresses() });
-  try {
-    let isInterrupted = false;
-    const ended = interrupt.then(() => {
-      isInterrupted = true;
-    });
-    let shown = "";
-    while (!isInterrupted) {
-      const table = await tableOf(client, columnsOf(run.terminal));
-      // Redraw the table on a terminal; otherwise print it only once.
-      if (run.terminal.isOutputTty && shown !== "") {
-        const lines = physicalLines(shown, run.terminal.outputColumns());
-        run.terminal.out(`\x1b[${lines}A\x1b[J`);
-      }
-      if (run.terminal.isOutputTty || shown === "") run.terminal.out(table);
-      shown = table;
-      await Promise.race([ended, pause(REFRESH_MS)]);
+  await using client = await openClient({ endpoints: cluster.addresses() });
+  let isInterrupted = false;
+  const ended = interrupt.then(() => {
+    isInterrupted = true;
+  });
+  let shown = "";
+  while (!isInterrupted) {
+    const table = await tableOf(client, columnsOf(run.terminal));
+    // Redraw the table on a terminal; otherwise print it only once.
+    if (run.terminal.isOutputTty && shown !== "") {
+      const lines = physicalLines(shown, run.terminal.outputColumns());
+      run.terminal.out(`\x1b[${lines}A\x1b[J`);
     }
-  } finally {
-    client.close();
+    if (run.terminal.isOutputTty || shown === "") run.terminal.out(table);
+    shown = table;
+    await Promise.race([ended, pause(REFRESH_MS)]);
   }
 }
 

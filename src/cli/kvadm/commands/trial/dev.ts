@@ -235,7 +235,7 @@ async function runChaos(run: Run, wanted: DevOptions): Promise<Result> {
     print(run, isTable ? line : { note: line });
   };
   const over = new AbortController();
-  const signals = new EndSignals();
+  using signals = new EndSignals();
   // A write error on stdout must not leave nodes paused.
   run.terminal.whenOutputLost(() => over.abort());
   const dir = wanted.dir ?? (await mkdtemp(join(tmpdir(), "kvd-chaos-")));
@@ -263,7 +263,6 @@ async function runChaos(run: Run, wanted: DevOptions): Promise<Result> {
       if (report?.violation === undefined) await rm(dir, { recursive: true, force: true });
     }
     over.abort();
-    signals.release();
   }
 }
 
