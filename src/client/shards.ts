@@ -1,7 +1,7 @@
 import { hasCode } from "../core/base/errors.ts";
 import type { GroupId } from "../core/base/ids.ts";
 import { GROUPS_MAX } from "../core/base/limits.ts";
-import { pause } from "../core/calls/pause.ts";
+import { pauseBeforeRetry } from "../core/calls/pause.ts";
 import type { ShardMap } from "../core/kv/shards/map.ts";
 import { misplacedCount } from "../core/kv/shards/map.ts";
 import type { MapChange } from "../core/kv/shards/map-change.ts";
@@ -74,7 +74,7 @@ export class Shards {
     for (;;) {
       const { map } = await this.view(options);
       if (map.move === undefined && map.prefixes.every((prefix) => misplacedCount(prefix) === 0)) return map;
-      await pause(this.#caller.timers, LOOK_MS, options.signal);
+      await pauseBeforeRetry(this.#caller.timers, LOOK_MS, options.signal);
     }
   }
 

@@ -1,5 +1,5 @@
 import { hasCode, KvdError } from "../core/base/errors.ts";
-import { pause } from "../core/calls/pause.ts";
+import { pauseBeforeRetry } from "../core/calls/pause.ts";
 import { Deadline } from "./arguments/deadline.ts";
 import { misuse, type Names, validateOptions } from "./arguments/misuse.ts";
 import { refuseDroppedSafeguard } from "./arguments/safeguards.ts";
@@ -73,7 +73,8 @@ export async function updateJson<Value>(
           keepTtl: true,
         };
         if (await isApplied(client.put(key, written, write))) return value;
-        if (attempt > 1) await pause(seams.timers, backOffMs(attempt, seams.random), deadline.signal);
+        if (attempt > 1)
+          await pauseBeforeRetry(seams.timers, backOffMs(attempt, seams.random), deadline.signal);
         deadline.check("too many concurrent updates to the document");
       } catch (error) {
         // In an outage, the queued updates would otherwise time out one after another.

@@ -6,7 +6,7 @@ import { copyBytes } from "../../core/base/bytes.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
 import type { Clock, Timers } from "../../core/base/seams.ts";
 import { utf8Text } from "../../core/base/text/utf8.ts";
-import { pause } from "../../core/calls/pause.ts";
+import { pause, pauseBeforeRetry } from "../../core/calls/pause.ts";
 import { shownKey } from "../../core/kv/key-text.ts";
 import { bytesOf } from "../arguments/key-bytes.ts";
 import { misuse, type Names, shown, validateOptions } from "../arguments/misuse.ts";
@@ -211,7 +211,7 @@ export class Live<Value> implements AsyncIterable<Value> {
         if (!(error instanceof KvdError)) throw error;
         if (!watches.isClosed) {
           this.#onOutage(error);
-          await pause(timers, REOPEN_MS, this.#signal);
+          await pauseBeforeRetry(timers, REOPEN_MS, this.#signal);
         }
         if (watches.isClosed) return this.#finish({ error });
         watch = this.#watch("linearizable");

@@ -2,7 +2,7 @@ import { equalBytes } from "../../core/base/bytes.ts";
 import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import { DEFAULT_TIMEOUT_MS } from "../../core/base/limits.ts";
 import { LockQueue } from "../../core/calls/lock-queue.ts";
-import { pause } from "../../core/calls/pause.ts";
+import { pauseBeforeRetry } from "../../core/calls/pause.ts";
 import { lockKey, queueKeys } from "../../core/kv/lock-key.ts";
 import type { RangeItem } from "../../core/wire/reply-messages.ts";
 import { Deadline } from "../arguments/deadline.ts";
@@ -58,7 +58,7 @@ export class Locks {
         } catch (error) {
           if (attempts.deadline.signal.aborted || leases.isClosed || !canRejoin(error, attempts.progress))
             throw error;
-          await pause(caller.timers, REJOIN_MS, attempts.deadline.signal);
+          await pauseBeforeRetry(caller.timers, REJOIN_MS, attempts.deadline.signal);
         }
       }
     } finally {

@@ -1,7 +1,7 @@
 import { compareBytes, keyAfter } from "../../core/base/bytes.ts";
 import { hasCode } from "../../core/base/errors.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
-import { pause } from "../../core/calls/pause.ts";
+import { pauseBeforeRetry } from "../../core/calls/pause.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { RangePage as PageBuilder } from "../../core/kv/read-range.ts";
 import type { RangeItem } from "../../core/wire/reply-messages.ts";
@@ -132,7 +132,7 @@ export async function throughMoves<Answer>(
     } catch (error) {
       movedSinceMs ??= caller.clock.nowMs();
       if (!hasCode(error, "moved") || caller.clock.nowMs() - movedSinceMs >= timeoutMs) throw error;
-      await pause(caller.timers, MOVED_RETRY_MS, signal);
+      await pauseBeforeRetry(caller.timers, MOVED_RETRY_MS, signal);
     }
   }
 }

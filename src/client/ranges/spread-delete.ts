@@ -3,7 +3,7 @@ import { hasCode, KvdError } from "../../core/base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../core/base/limits.ts";
 import { encodeShape } from "../../core/base/shape.ts";
 import { clearOperation } from "../../core/calls/clear.ts";
-import { pause } from "../../core/calls/pause.ts";
+import { pauseBeforeRetry } from "../../core/calls/pause.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { wrongCount } from "../../core/kv/operations/delete-range.ts";
 import { SCOPE } from "../../core/kv/shards/shard.ts";
@@ -111,7 +111,7 @@ export class SpreadDelete {
           .map((share) => ({ ...share, from })),
       );
       left = await this.#deleteShares(shares, extent);
-      if (left.length > 0) await pause(this.#caller.timers, MOVED_RETRY_MS, this.#deadline.signal);
+      if (left.length > 0) await pauseBeforeRetry(this.#caller.timers, MOVED_RETRY_MS, this.#deadline.signal);
     }
   }
 

@@ -2,7 +2,7 @@ import { equalBytes } from "../../core/base/bytes.ts";
 import { compacted, failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { PAST_MOVES_MAX } from "../../core/base/limits.ts";
-import { pause } from "../../core/calls/pause.ts";
+import { pauseBeforeRetry } from "../../core/calls/pause.ts";
 import { shownKey } from "../../core/kv/key-text.ts";
 import { locate } from "../../core/kv/shards/location.ts";
 import type { ShardMap } from "../../core/kv/shards/map.ts";
@@ -239,7 +239,7 @@ export class SpreadWatch {
         },
         async (error: unknown) => {
           // Only this lane waits for the move.
-          if (hasCode(error, "moved")) await pause(this.#source.timers, MOVED_RETRY_MS, signal);
+          if (hasCode(error, "moved")) await pauseBeforeRetry(this.#source.timers, MOVED_RETRY_MS, signal);
           poll.outcome = { error };
         },
       )

@@ -3,7 +3,7 @@
 
 import { KvdError } from "../base/errors.ts";
 import type { Timers } from "../base/seams.ts";
-import { pause } from "./pause.ts";
+import { pauseBeforeRetry } from "./pause.ts";
 
 /** The failed request has already backed off for seconds, so a fixed delay is enough. */
 const PAUSE_MS = 250;
@@ -28,5 +28,5 @@ export async function throughOutages<Answer>(
 
 /** For loops that build a new read after each failure. */
 export function pauseForOutage(timers: Timers, signal?: AbortSignal): Promise<void> {
-  return pause(timers, PAUSE_MS, signal);
+  return pauseBeforeRetry(timers, PAUSE_MS, signal);
 }

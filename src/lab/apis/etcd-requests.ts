@@ -1,7 +1,7 @@
 import { Account } from "../../core/admission/account.ts";
 import { present } from "../../core/base/assert.ts";
 import { failure, KvdError } from "../../core/base/errors.ts";
-import { pause } from "../../core/calls/pause.ts";
+import { pauseBeforeRetry } from "../../core/calls/pause.ts";
 import { STALE } from "../../core/wire/request-messages.ts";
 import { isLasting, RANGE_DELETE_MS, REQUEST_MS } from "../../gateway/etcd/server/limits.ts";
 import type { EtcdCall } from "../../gateway/etcd/services/service.ts";
@@ -43,7 +43,7 @@ export async function* responsesOf<Name extends MethodName>(
     async function* requests(): AsyncGenerator<object> {
       yield received;
       while (terms.repeated !== undefined && !closed.aborted) {
-        await pause(gateway.timers, REPEAT_MS, closed);
+        await pauseBeforeRetry(gateway.timers, REPEAT_MS, closed);
         yield transmitted(method.request, terms.repeated as object);
       }
     }

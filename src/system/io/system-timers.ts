@@ -2,9 +2,16 @@ import { readdirSync, readFileSync } from "node:fs";
 // Application tests may mock the global timers, but the cluster runs in real time.
 import { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } from "node:timers";
 import type { Timer, Timers } from "../../core/base/seams.ts";
+import { pause as pauseOn } from "../../core/calls/pause.ts";
 
 /** Node's maximum timer delay. A timer with a longer delay fires immediately. */
 const DELAY_MS_MAX = 2 ** 31 - 1;
+
+interface Ticking {
+  readonly everyMs: number;
+  readonly forMs?: number | undefined;
+  readonly signal?: AbortSignal;
+}
 
 /** Event loop timers. They keep the process alive until canceled. */
 export class SystemTimers implements Timers {
@@ -50,18 +57,18 @@ export class SystemTimers implements Timers {
   }
 }
 
-/** Resolves after a delay of any length. Rejects with the signal's reason when `signal` ends the wait. */
+/** `pause` in real time, for a delay of any length. */
 export function pause(delayMs: number, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const onAbort = (): void => {
-      timer.cancel();
-      reject(signal?.reason);
-    };
-    const timer = new SystemTimers().after(delayMs, () => {
-      signal?.removeEventListener("abort", onAbort);
-      resolve();
-    });
-    signal?.addEventListener("abort", onAbort, { once: true });
-    if (signal?.aborted === true) onAbort();
-  });
+  return pauseOn(new SystemTimers(), delayMs, signal);
+}
+
+/** For polling. Yields at once, and again after each pause until `forMs` has passed. Rejects if `signal` ends a pause. */
+export async function* ticks({
+  everyMs,
+  forMs = Number.POSITIVE_INFINITY,
+  signal,
+}: Ticking): AsyncGenerator<void> {
+  const endMs = performance.now() + forMs;
+  yield;
+  while (performance.now() < endMs) yield await pause(everyMs, signal);
 }

@@ -8,7 +8,7 @@ import { KvdError } from "../../core/base/errors.ts";
 import { usageError } from "../../core/base/program-error.ts";
 import type { Address } from "../../core/base/seams.ts";
 import { parseEndpoint } from "../../core/base/text/endpoint-text.ts";
-import { pause } from "../../system/io/system-timers.ts";
+import { pause, ticks } from "../../system/io/system-timers.ts";
 import type { ProcessState } from "../../system/processes/process-identity.ts";
 import { signalProcess, stateOf } from "../../system/processes/process-identity.ts";
 import { makeDirectories } from "./make-directories.ts";
@@ -348,10 +348,8 @@ export class DevCluster {
   }
 
   async #areStopped(ids: readonly string[], timeoutMs: number): Promise<boolean> {
-    for (let waitedMs = 0; waitedMs < timeoutMs; waitedMs += POLL_MS) {
+    for await (const _ of ticks({ everyMs: POLL_MS, forMs: timeoutMs }))
       if (ids.every((id) => stateOf(this.#entry(id).process) === "stopped")) return true;
-      await pause(POLL_MS);
-    }
     return false;
   }
 

@@ -1,6 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
-import { pause } from "../../system/io/system-timers.ts";
+import { ticks } from "../../system/io/system-timers.ts";
 import { copyText } from "../monitor/copy-text.ts";
 import { pollMembers } from "../monitor/poll.ts";
 import { memberOfView } from "./change.ts";
@@ -12,14 +12,13 @@ const ASK_MS = 5_000;
 /** Yields progress lines until the member is a voter. `limitMs` limits the wait but does not cancel the promotion. */
 export async function* untilVoter(client: Client, name: string, limitMs?: number): AsyncIterable<string> {
   const startMs = performance.now();
-  for (;;) {
+  for await (const _ of ticks({ everyMs: POLL_MS, forMs: limitMs })) {
     const timeoutMs = Math.max(ASK_MS, startMs + (limitMs ?? 0) - performance.now());
     const view = await client.operator.members({ timeoutMs });
     if (memberOfView(view, name).role === "voter" && view.settled) return;
     yield await stateOf(client, name, timeoutMs);
-    if (limitMs !== undefined && performance.now() - startMs >= limitMs) throw lateError(name);
-    await pause(POLL_MS);
   }
+  throw lateError(name);
 }
 
 async function stateOf(client: Client, name: string, timeoutMs: number): Promise<string> {

@@ -4,7 +4,7 @@ import { ProgramError } from "../../../core/base/program-error.ts";
 import { ALL_HOME, hasSwitched, isLost, misplacedCount, type ShardMap } from "../../../core/kv/shards/map.ts";
 import { entryFor, shardsIn } from "../../../core/kv/shards/shard.ts";
 import { ownAlarmsOf } from "../../../core/wire/alarm.ts";
-import { pause } from "../../../system/io/system-timers.ts";
+import { ticks } from "../../../system/io/system-timers.ts";
 import { jsonBytes } from "../../../system/text/key-text.ts";
 import { showShards } from "../../../system/text/shard-text.ts";
 import {
@@ -53,10 +53,9 @@ export function moveProgress({ map, groups }: GroupPoll): string | undefined {
 /** Waits for all shard moves, and returns the map. `--timeout`, Ctrl-C or a lasting obstacle ends the wait, but not the moves. */
 export async function awaitMoves(run: Run, client: Client, start: ShardMap): Promise<ShardMap> {
   const timeoutMs = timeLimitOf(run);
-  const endMs = performance.now() + (timeoutMs ?? Number.POSITIVE_INFINITY);
   using progress = new ProgressLine(run.terminal, () => performance.now());
   let obstacle: { readonly text: string; readonly sinceMs: number; isTold: boolean } | undefined;
-  for (; performance.now() < endMs; await pause(POLL_MS)) {
+  for await (const _ of ticks({ everyMs: POLL_MS, forMs: timeoutMs })) {
     const poll = await look(client);
     if (poll !== undefined && poll.map.move === undefined && misplaced(poll.map) === 0) return poll.map;
     const text = obstacleOf(poll, start) ?? poll?.alarm;

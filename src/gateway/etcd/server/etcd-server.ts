@@ -4,7 +4,7 @@ import type { Metrics } from "../../../core/base/metrics.ts";
 import type { Address, Timer } from "../../../core/base/seams.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
 import type { TlsPair } from "../../../system/certificates/trust.ts";
-import { pause } from "../../../system/io/system-timers.ts";
+import { ticks } from "../../../system/io/system-timers.ts";
 import { exposition, type Metric } from "../../http-api/monitoring/exposition.ts";
 import { memberMetrics, RoundTrips } from "../metrics/member-metrics.ts";
 import { electionService } from "../services/election-service.ts";
@@ -136,8 +136,8 @@ export class EtcdServer {
     this.#calls.stop();
     this.#listener.close();
     this.#metricsPort?.close().closeAllConnections();
-    for (let waitedMs = 0; this.#calls.count > 0 && waitedMs < STOP_MS; waitedMs += STOP_POLL_MS)
-      await pause(STOP_POLL_MS);
+    for await (const _ of ticks({ everyMs: STOP_POLL_MS, forMs: STOP_MS }))
+      if (this.#calls.count === 0) break;
     this.#callers.close();
   }
 

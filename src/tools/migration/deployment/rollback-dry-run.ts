@@ -5,7 +5,7 @@ import { isIP } from "node:net";
 import { dirname, join } from "node:path";
 import { hinted, localError, ProgramError } from "../../../core/base/program-error.ts";
 import { tlsOf } from "../../../node/settings/tls-config.ts";
-import { pause } from "../../../system/io/system-timers.ts";
+import { ticks } from "../../../system/io/system-timers.ts";
 import { freePorts } from "../../dev/ports.ts";
 import type { Migration } from "./machine.ts";
 import { flagsOf } from "./member-setup.ts";
@@ -81,12 +81,9 @@ export async function differencesFromEtcd(
     },
   };
   try {
-    for (
-      const startMs = performance.now();
-      !(await accepts(ports.etcd));
-      await pause(LOOK_EVERY_MS, job.signal)
-    )
-      if (etcd.stderr.closed || performance.now() - startMs > waitMsMax) throw startFailure(said);
+    for await (const _ of ticks({ everyMs: LOOK_EVERY_MS, forMs: waitMsMax, signal: job.signal }))
+      if (etcd.stderr.closed || (await accepts(ports.etcd))) break;
+    if (!(await accepts(ports.etcd))) throw startFailure(said);
     const ofScheme =
       ports.etcd.isTls === ports.kvd.isTls
         ? []

@@ -4,7 +4,7 @@ import type { Client } from "../../../client/client.ts";
 import { toHex } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
-import { pause } from "../../../system/io/system-timers.ts";
+import { ticks } from "../../../system/io/system-timers.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import { asAdmin, type Migration, type Origin, unsafe } from "./machine.ts";
 import { endpointOf, type PlannedMember } from "./plan-file.ts";
@@ -33,8 +33,9 @@ async function until(
   { job, waitMsMax, machine }: Migration,
   look: () => Promise<true | string>,
 ): Promise<void> {
-  for (const startMs = performance.now(); ; await pause(LOOK_EVERY_MS, job.signal)) {
-    const missing = await look().catch((error: unknown) =>
+  let missing: true | string = "";
+  for await (const _ of ticks({ everyMs: LOOK_EVERY_MS, forMs: waitMsMax, signal: job.signal })) {
+    missing = await look().catch((error: unknown) =>
       error instanceof KvdError ? error.message : Promise.reject(error),
     );
     if (missing === true) return;
@@ -45,10 +46,9 @@ async function until(
         code: "not_serving",
       });
     job.onProgress(undefined, "waiting for kvd to start serving");
-    if (performance.now() - startMs < waitMsMax) continue;
-    const message = `after ${showDuration(waitMsMax)}, ${missing}; ${machine.services.logAdvice}, and make sure that the members can reach each other's UDP port`;
-    throw new ProgramError(message, { reason: "notApplied", code: "not_serving" });
   }
+  const message = `after ${showDuration(waitMsMax)}, ${missing}; ${machine.services.logAdvice}, and make sure that the members can reach each other's UDP port`;
+  throw new ProgramError(message, { reason: "notApplied", code: "not_serving" });
 }
 
 /** Waits until a linearizable read succeeds. */

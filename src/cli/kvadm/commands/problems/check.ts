@@ -5,7 +5,7 @@ import { type GroupId, ROOT_GROUP, type Slot, slot } from "../../../../core/base
 import { CONDITIONS } from "../../../../core/health/group-view.ts";
 import { formatStateHash } from "../../../../core/kv/state-hash.ts";
 import type { HashAnswer } from "../../../../core/wire/reply-messages.ts";
-import { pause } from "../../../../system/io/system-timers.ts";
+import { pause, ticks } from "../../../../system/io/system-timers.ts";
 import { formatTable } from "../../../../system/text/table.ts";
 import { type Comparison, compareStates } from "../../../../tools/diagnosis/state-comparison.ts";
 import {
@@ -202,7 +202,8 @@ async function hasReturned(
   { address, status: before }: PolledMember,
   untilMs: number,
 ): Promise<boolean> {
-  while (before !== undefined && performance.now() < untilMs) {
+  if (before === undefined) return false;
+  for await (const _ of ticks({ everyMs: POLL_MS, forMs: untilMs - performance.now() })) {
     const now = await operator.status(address, { timeoutMs: NODE_TIMEOUT_MS }).catch(noAnswer);
     if (
       now?.leader &&
@@ -211,7 +212,6 @@ async function hasReturned(
       now.applied >= before.applied
     )
       return true;
-    await pause(POLL_MS);
   }
   return false;
 }

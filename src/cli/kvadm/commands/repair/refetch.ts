@@ -1,5 +1,5 @@
 import { ProgramError } from "../../../../core/base/program-error.ts";
-import { pause } from "../../../../system/io/system-timers.ts";
+import { ticks } from "../../../../system/io/system-timers.ts";
 import { disagreements } from "../../../../tools/monitor/findings.ts";
 import { memberNamed } from "../../../../tools/monitor/poll.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
@@ -35,12 +35,10 @@ async function refetch(run: Run): Promise<Result> {
       throw new ProgramError(message, { reason: "unsafe", code: "diverged" });
     }
     await operator.refetch(address, { timeoutMs });
-    for (;;) {
-      // The node cannot apply entries until its state is installed.
-      const { applied } = await operator.status(address, { timeoutMs });
-      if (applied > 1 || performance.now() >= endMs) return applied > 1;
-      await pause(POLL_MS);
-    }
+    // The node cannot apply entries until its state is installed.
+    for await (const _ of ticks({ everyMs: POLL_MS, forMs: endMs - performance.now() }))
+      if ((await operator.status(address, { timeoutMs })).applied > 1) return true;
+    return false;
   });
   return {
     kind: "refetch",

@@ -5,7 +5,7 @@ import { usageError } from "../../../../core/base/program-error.ts";
 import type { Address } from "../../../../core/base/seams.ts";
 import { readNodeKeys } from "../../../../node/settings/directory-security.ts";
 import { keyOf } from "../../../../node/settings/node-keys-text.ts";
-import { pause } from "../../../../system/io/system-timers.ts";
+import { ticks } from "../../../../system/io/system-timers.ts";
 import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { print } from "../../../shared/program/output.ts";
@@ -66,7 +66,7 @@ async function trust(run: Run): Promise<Result> {
 
 /** A node names the leader only once its own log lists that member. */
 async function findsLeader(client: Client, address: Address, waitMs: number): Promise<boolean> {
-  for (const endMs = performance.now() + waitMs; performance.now() < endMs; await pause(POLL_MS))
+  for await (const _ of ticks({ everyMs: POLL_MS, forMs: waitMs }))
     if ((await client.status(address)).leader !== undefined) return true;
   return false;
 }

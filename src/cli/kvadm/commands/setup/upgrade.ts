@@ -11,7 +11,7 @@ import { metricOf } from "../../../../core/base/metrics.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { VERSION } from "../../../../core/base/version.ts";
 import { FORMAT_VERSION } from "../../../../node/storage/format/schema.ts";
-import { pause } from "../../../../system/io/system-timers.ts";
+import { ticks } from "../../../../system/io/system-timers.ts";
 import { titledText } from "../../../../system/text/table.ts";
 import { awaitMembers, type PolledMember, pollAgain, pollMembers } from "../../../../tools/monitor/poll.ts";
 import {
@@ -175,10 +175,12 @@ async function unconfirmed(
   client: Client,
   members: readonly PolledMember[],
 ): Promise<readonly PolledMember[]> {
-  for (const endMs = performance.now() + CONFIRM_MS; ; await pause(POLL_MS)) {
-    const waiting = (await pollAgain(client, members)).filter(
+  let waiting = members;
+  for await (const _ of ticks({ everyMs: POLL_MS, forMs: CONFIRM_MS })) {
+    waiting = (await pollAgain(client, members)).filter(
       ({ status }) => metricOf(status?.measures, "data_format") !== FORMAT_VERSION,
     );
-    if (waiting.length === 0 || performance.now() >= endMs) return waiting;
+    if (waiting.length === 0) break;
   }
+  return waiting;
 }

@@ -2,7 +2,7 @@ import type { Reservation } from "../../../../core/admission/account.ts";
 import type { Bounds } from "../../../../core/base/bounds.ts";
 import { failure, hasCode, KvdError } from "../../../../core/base/errors.ts";
 import type { Timers } from "../../../../core/base/seams.ts";
-import { pause } from "../../../../core/calls/pause.ts";
+import { pauseBeforeRetry } from "../../../../core/calls/pause.ts";
 import type { EtcdChange } from "../../../../core/wire/clients/etcd-page.ts";
 import type { EtcdCall } from "../service.ts";
 import { type Cursor, changeBytes, LAG_MS } from "./cursor.ts";
@@ -70,7 +70,7 @@ export async function pastBatch(
     }
     for (const change of page.changes) bytes += changeBytes(change, scope.previous);
     if (bytes > revisionBytesMax) throw tooLarge(from, `${revisionBytesMax / 2 ** 20} MiB`);
-    if (page.changes.length === 0) await pause(timers, LAG_MS, signal);
+    if (page.changes.length === 0) await pauseBeforeRetry(timers, LAG_MS, signal);
     skip = page.skip;
   }
 }

@@ -2,7 +2,7 @@ import { assert } from "../../../../core/base/assert.ts";
 import { equalBytes } from "../../../../core/base/bytes.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import { pauseForOutage } from "../../../../core/calls/outages.ts";
-import { pause } from "../../../../core/calls/pause.ts";
+import { pauseBeforeRetry } from "../../../../core/calls/pause.ts";
 import { IntervalIndex } from "../../../../core/kv/interval-index.ts";
 import { keyText } from "../../../../core/kv/key-text.ts";
 import type { Changes } from "../../../../core/wire/port-codec.ts";
@@ -104,7 +104,8 @@ export class Feed {
       if (page instanceof KvdError) {
         await pauseForOutage(timers);
         if (!page.failure.retryable) await this.#listener.onBroken(this);
-      } else if (page.next === from && page.changes.length === 0) await pause(timers, LAG_MS, signal);
+      } else if (page.next === from && page.changes.length === 0)
+        await pauseBeforeRetry(timers, LAG_MS, signal);
       else this.#take(page);
     }
   }
