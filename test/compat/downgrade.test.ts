@@ -5,8 +5,7 @@ import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import t from "tap";
 import { intervalOf } from "../../src/client/arguments/key-bytes.ts";
-import { txnOperation } from "../../src/client/arguments/txn.ts";
-import { CLUSTER_0_12, CLUSTER_0_13, CLUSTER_LATEST } from "../../src/core/base/cluster-version.ts";
+import { CLUSTER_0_13 } from "../../src/core/base/cluster-version.ts";
 import { clearOperation } from "../../src/core/calls/clear.ts";
 import { admissionRefusal, type Load } from "../../src/node/runtime/writes/writes.ts";
 import { command } from "../framework/fixtures/test-state.ts";
@@ -31,25 +30,15 @@ const UNFINISHED: Load = {
   timeMs: 1_000_000,
   isFull: false,
   principals: 0,
-  clusterVersion: CLUSTER_0_12,
+  clusterVersion: CLUSTER_0_13,
   noSpace: undefined,
 };
-
-t.test("a numeric comparison requires a finished upgrade, and equality does not", async (t) => {
-  const refusal = (is: "<" | "=", clusterVersion: Load["clusterVersion"]) =>
-    admissionRefusal(command(txnOperation({ if: [{ key: "a", is, value: 5 }] }), { sequence: 1 }), {
-      ...UNFINISHED,
-      clusterVersion,
-    });
-  t.match(refusal("<", CLUSTER_0_12), { message: /kvadm upgrade/ });
-  t.same([refusal("=", CLUSTER_0_12), refusal("<", CLUSTER_LATEST)], [undefined, undefined]);
-});
 
 t.test("a guarded range delete requires a finished upgrade, and a plain one does not", async (t) => {
   const refusal = (createdBefore?: number) =>
     admissionRefusal(
       command(clearOperation(intervalOf({ prefix: "a" }), { limit: 0, createdBefore }), { sequence: 1 }),
-      { ...UNFINISHED, clusterVersion: CLUSTER_0_13 },
+      UNFINISHED,
     );
   t.match(refusal(5), { message: /kvadm upgrade/ });
   t.equal(refusal(), undefined);

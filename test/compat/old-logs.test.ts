@@ -6,7 +6,7 @@ import { batchesOf, OLD_LOGS, type OldLog } from "../framework/fixtures/old-logs
 import { storedDigests } from "./stored-forms.ts";
 
 for (const [rule, log] of Object.entries<OldLog>(OLD_LOGS))
-  t.test(`a log from before the rule ${rule} yields the rows that 0.12.0 stores`, async (t) => {
+  t.test(`a log from before the rule ${rule} yields the rows that 0.13.0 stores`, async (t) => {
     const digests = storedDigests(batchesOf(log), log).join("\n");
     t.equal(createHash("sha256").update(digests).digest("hex").slice(0, 12), log.digest, digests);
   });

@@ -12,7 +12,7 @@ const NETWORK = 40;
 const NAMES = ["n1", "n2", "n3"];
 
 t.test(
-  "a cluster of 0.5.0 rises to the format of 0.12.0, and further only on request",
+  "a cluster of 0.5.0 rises to the format of 0.13.0, and further only on request",
   { timeout: 300_000 },
   (t) =>
     withReleasedFiles("test/compat/format-21.tar.gz", async (files) => {
@@ -44,19 +44,19 @@ t.test(
         const upgrade = {
           releases: { [VERSION]: NAMES },
           silent: [],
-          cluster_version: "0.12.0",
-          can_go_back_to: "0.12.0",
+          cluster_version: "0.13.0",
+          can_go_back_to: "0.13.0",
         };
         t.strictSame((await json("status")).upgrade, upgrade);
         for (const verb of ["status", "doctor", "upgrade status"])
           t.match((await admin(KVADM, verb)).stdout, /any node can be downgraded to 0\.13\.0 until/, verb);
-        t.strictSame(await savedFormat("before.kvd"), [25, "0.12.0"]);
+        t.strictSame(await savedFormat("before.kvd"), [26, "0.13.0"]);
         t.match(await admin(KVADM, "upgrade finish"), {
           status: 2,
           stderr: /cannot be undone.*needs --yes/s,
         });
         t.match(await admin(KVADM, "upgrade finish --dry-run"), { status: 0, stdout: /enables:/ });
-        t.strictSame(await formats(), [25, 25, 25]);
+        t.strictSame(await formats(), [26, 26, 26]);
       });
 
       await t.test("a cluster restored from its snapshot is new, and starts fully upgraded", async (t) => {
@@ -69,7 +69,7 @@ t.test(
         "a member that is down blocks the finish, since it may have been downgraded",
         async (t) => {
           files.stop(["n3"]);
-          t.match(await json(`inspect ${files.path("n3")}`), { format: 25, oldest_release: "0.12.0" });
+          t.match(await json(`inspect ${files.path("n3")}`), { format: 26, oldest_release: "0.13.0" });
           t.match(await admin(KVADM, "upgrade finish --yes"), { status: 8, stderr: /start or remove n3/ });
           await until("no member has a link to n3", async () => {
             await client.put("probe", "");
@@ -88,7 +88,7 @@ t.test(
       await t.test("finishing upgrades every directory and later snapshots, and is audited", async (t) => {
         t.match(await json("upgrade finish --yes"), { changed: true });
         t.strictSame(await formats(), [27, 27, 27]);
-        t.match(readFileSync(files.path("n2.log"), "utf8"), /format_raised from=25 to=27/);
+        t.match(readFileSync(files.path("n2.log"), "utf8"), /format_raised from=26 to=27/);
         t.match((await admin(KVADM, "audit")).stdout, /admin .* finished the upgrade to 0\.14\.0/);
         t.match(await json("upgrade status"), {
           cluster_version: "0.14.0",
@@ -125,7 +125,7 @@ t.test("after an attempt to finish without a quorum, no downgrade is promised", 
       return false;
     });
     files.stop(["n2", "n3"]);
-    t.match(await status(), { cluster_version: "0.12.0", can_go_back_to: null });
+    t.match(await status(), { cluster_version: "0.13.0", can_go_back_to: null });
     t.match((await admin(KVADM, "upgrade status")).stdout, /do not downgrade any node/);
   }),
 );

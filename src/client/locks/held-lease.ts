@@ -4,7 +4,7 @@ import { SuspensionClock } from "../../core/base/suspension-clock.ts";
 
 /**
  * The fraction of the TTL for which a lease is trusted after sending a keep-alive. The clock rates of two machines
- * differ by less than 1 %, and a 0.12.0 leader runs cluster time up to another 1 % fast.
+ * differ by less than 1 %, and the rest is a margin.
  */
 const RELIABLE_SHARE = 0.98;
 const KEEP_ALIVES_PER_TTL = 3;

@@ -6,9 +6,8 @@ import { keyAfter } from "../../core/base/bytes.ts";
 import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
-import { keyText } from "../../core/kv/key-text.ts";
 import { locate } from "../../core/kv/shards/location.ts";
-import type { AnswerOf, RangeItem } from "../../core/wire/reply-messages.ts";
+import type { RangeItem } from "../../core/wire/reply-messages.ts";
 import type { RequestOf } from "../../core/wire/request-messages.ts";
 import { answeredAs, consistencyOf, continuedFrom, readTarget } from "../arguments/freshness.ts";
 import { type Rule, revisionOf } from "../arguments/misuse.ts";
@@ -88,8 +87,7 @@ export class GroupReader {
     const pin = this.pins[share.group];
     const past = pin ? ({ revision: pin, since: 0, recordsOnly: true, pinned: true } as const) : this.#past;
     const reply = await this.#ask(share, { ...extent, ...past }, how, pin);
-    const body: AnswerOf<"range"> | AnswerOf<"history"> = reply.body;
-    const page = body.kind === "range" ? body : await this.#withTimesLeft(share, body, how);
+    const page = reply.body;
     const { items, more, counted } = page;
     const isChosen = this.#options.revision !== undefined;
     const revision = pin ?? (isChosen ? undefined : counted?.revision) ?? reply.revision;
@@ -104,26 +102,5 @@ export class GroupReader {
     const consistency = consistencyOf(continuedFrom(this.#options, minRevision), this.#names);
     const question = { kind: "range", start, end, ...asked, consistency } as const;
     return this.#caller.ask({ ...readTarget(this.#options), ...routing }, question, how);
-  }
-
-  /** During a rolling upgrade, a 0.12.0 node answers with a diff against the empty store, which has no TTLs. */
-  async #withTimesLeft(
-    share: Share,
-    { events, more, nextKey }: AnswerOf<"history">,
-    how: RequestOptions,
-  ): Promise<AnswerOf<"range">> {
-    const timesLeft = new Map<string, number | undefined>();
-    const { pageKeys, pageKeyBytes } = this.#caller.bounds;
-    const extent = { limit: pageKeys.max, bytesMax: pageKeyBytes.max, keysOnly: true };
-    for (let start = events[0]?.key; start !== undefined;) {
-      const { body } = await this.#ask({ ...share, start, end: nextKey ?? share.end }, extent, how);
-      for (const { key, timeLeftMs } of body.items) timesLeft.set(keyText(key), timeLeftMs);
-      start = body.more ? (body.nextKey ?? keyAfter(body.items.at(-1)?.key ?? start)) : undefined;
-    }
-    const items = events.flatMap(({ key, record }) => {
-      const timeLeftMs = timesLeft.get(keyText(key));
-      return record === undefined ? [] : { key, record, ...(timeLeftMs !== undefined && { timeLeftMs }) };
-    });
-    return { kind: "range", items, more, ...(nextKey && { nextKey }) };
   }
 }

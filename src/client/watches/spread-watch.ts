@@ -270,9 +270,7 @@ export class SpreadWatch {
       (mark) => mark.group === lane.group && mark.from < oldest && wasReleased(map, mark),
     );
     if (lost !== undefined) throw forgotten(map, lost);
-    // A node of 0.12.0 cannot finish a revision whose keys were sharded afterwards.
-    const mayBeRefused = map.past.length >= PAST_MOVES_MAX || (this.#rest !== undefined && !lane.scope);
-    if (map.move !== undefined || !mayBeRefused) return;
+    if (map.move !== undefined || map.past.length < PAST_MOVES_MAX) return;
     const count = (this.#movedInARow.get(placeOf(lane)) ?? 0) + 1;
     if (count > LOST_AFTER) throw forgotten(map, lane);
     this.#movedInARow.set(placeOf(lane), count);

@@ -5,7 +5,7 @@
 //   ...~INDEX.COUNT-SKIP...      inside a revision: the shards of this section whose SKIP is not 0 have had that many changes of it
 //   ...~from                     the revision is the caller's choice, so it may lie in the future
 //
-// Other numbers are in base 36. Release 0.12.0 ignores all that follows `~`, so it repeats a revision, but misses nothing.
+// Other numbers are in base 36.
 // An event ID abbreviates a cursor that has one revision: `42` follows revision 42, and `42.3` its third change.
 
 import { compareBytes, EMPTY_BYTES, equalBytes, fromHex, toHex } from "../../core/base/bytes.ts";
@@ -23,8 +23,6 @@ import { cursorAt } from "./watch-position.ts";
 const SECTION = /^((?:[0-9a-f]{2})*)\.((?:[0-9a-f]{2})*)((?:\.[0-9a-z]{1,2}-[0-9a-z]{1,11})+)$/;
 const UNFINISHED = /^([0-9a-z]{1,3})((?:\.[0-9a-z]{1,2}-[0-9a-z]{1,4})+)$/;
 const CHOSEN = "from";
-/** What 0.12.0 appends to the ID of an event. It depends on that node's requests, so the revision is repeated instead. */
-const OLD_OFFSET = /^\w+\.\d{1,6}$/;
 const ONE_REVISION = /^c[0-9a-f]*\.\.sg-(\w+)(?:~from|~0\.sg-(\w+))?$/;
 const EVENT_ID = /^(\d{1,16})(?:\.(\d{1,6}))?$/;
 
@@ -54,7 +52,7 @@ export function parseCursor(text: string, interval: KeyInterval): Cursor {
   if (!head.startsWith("c") || surplus !== undefined) throw foreignCursor();
   const sections = sectionsIn(head.slice(1), interval);
   const marks = sections.flat();
-  if (suffix === undefined || OLD_OFFSET.test(suffix)) return { marks };
+  if (suffix === undefined) return { marks };
   return suffix === CHOSEN
     ? { marks, isChosen: true }
     : { marks, unfinished: unfinishedIn(suffix, sections) };

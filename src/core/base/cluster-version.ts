@@ -21,7 +21,7 @@ export const CLUSTER_0_13 = 8;
 export const CLUSTER_0_14 = 9;
 export const CLUSTER_LATEST = CLUSTER_0_14;
 /** The oldest release that may be a member. Earlier versions remain only in stored data. */
-export const CLUSTER_FLOOR = CLUSTER_0_12;
+export const CLUSTER_FLOOR = CLUSTER_0_13;
 
 export const CLUSTER_VERSIONS = [
   CLUSTER_0_2,
@@ -103,8 +103,6 @@ const RULES = {
   "one-range-limit": CLUSTER_0_13,
   /** Automatic placement does not repeat a move that an operator has canceled. */
   "held-placement": CLUSTER_0_13,
-  /** A gateway reports an etcd lock only as the last writer of its key, so a canceled call may remove a key that it rewrote. */
-  "confirmed-etcd-locks": CLUSTER_0_13,
   /** A shard group keeps its side log from its start, because a running backup learns of the group only later. */
   "early-side-logs": CLUSTER_0_14,
   /** In a shard group, a TTL counts from the latest time that the root group's clock can have shown. */

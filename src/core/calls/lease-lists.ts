@@ -1,7 +1,7 @@
 // Leases have no history, so a list of them cannot be read at a revision. One reply holds all but the longest lists. A list that
 // takes several replies is read again, until two readings agree.
 
-import { compareBytes, equalBytes } from "../base/bytes.ts";
+import { equalBytes } from "../base/bytes.ts";
 import { failure, KvdError } from "../base/errors.ts";
 import type { LeaseItem } from "../wire/reply-messages.ts";
 
@@ -28,8 +28,7 @@ export async function withAllKeys(
   let lease: LeaseItem | undefined;
   const readPart: ReadPart<Uint8Array> = async (last) => {
     lease = await read(last);
-    // A 0.12.0 node repeats the first part.
-    const items = lease?.keys.filter((key) => !last || compareBytes(key, last) > 0) ?? [];
+    const items = lease?.keys ?? [];
     return { items, more: items.length > 0 && items.length !== lease?.keyCount };
   };
   const keys = await agreed(readPart, equalBytes);

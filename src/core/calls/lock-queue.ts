@@ -8,8 +8,8 @@
 // 2. A request that gives up removes the entry only if it is still the last writer,
 // 3. and only if its write created the entry, or an older entry remains. In neither case can a report have preceded.
 //
-// etcd's clients never clean up after a failed call. Its API therefore reports a lock only as the entry's last writer. If all nodes
-// do, a request may also remove an entry that it rewrote behind an older one, because no report can have followed.
+// etcd's clients never clean up after a failed call. Its API therefore reports a lock only as the entry's last writer. So its
+// requests may also remove an entry that they rewrote behind an older one, because no report can have followed.
 
 import { EMPTY_BYTES, equalBytes, keyAfter } from "../base/bytes.ts";
 import { conditionFailed, failure, hasCode, KvdError } from "../base/errors.ts";
@@ -61,8 +61,6 @@ export interface Contender {
   readonly value: Uint8Array | undefined;
   /** The caller has granted the lease for this request, notices its end, and revokes it unless it gets the lock. */
   readonly ownsLease?: boolean;
-  /** Whether every request with this key reports the lock only as the entry's last writer. */
-  readonly lastWriterReports?: boolean;
   /** Fires when the caller has given up. The request then rejects. */
   readonly signal: AbortSignal;
   /** Fires when the caller stops waiting, and wants the lock only if it is free. */
@@ -203,7 +201,7 @@ export class LockQueue {
   }
 
   async #join(contender: Contender): Promise<Entry> {
-    const { key: newKey, aliases, leaseId, value, lastWriterReports, signal } = contender;
+    const { key: newKey, aliases, leaseId, value, signal } = contender;
     const put = { previous: false, lifetime: { kind: "lease", leaseId } } as const;
     const range = aliases ?? { start: newKey, end: keyAfter(newKey) };
     for (let own: RangeItem | undefined, holder: RangeItem | undefined; ;) {
@@ -232,7 +230,7 @@ export class LockQueue {
         const message = `${shownKey(own.key)} exists without this lease; delete it, or use another lease`;
         throw new KvdError(conditionFailed({ kind: "revision", revision: own.record.modRevision }, message));
       }
-      const [first] = lastWriterReports ? (await this.#around(0)).entries : [];
+      const [first] = this.#keys.isEtcd ? (await this.#around(0)).entries : [];
       holder = first && first.record.createRevision < (own?.record.createRevision ?? 0) ? first : undefined;
     }
   }

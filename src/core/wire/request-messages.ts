@@ -101,7 +101,7 @@ type Question =
       readonly since?: number;
       /** With `since` 0: the reply may omit times, authors and deleted keys, which saves a history lookup for each key. */
       readonly recordsOnly?: true;
-      /** With `recordsOnly`: requests an ordinary page at `revision`, also of several tags. A 0.12.0 node sends the diff. */
+      /** With `recordsOnly`: requests an ordinary page at `revision`, also of several tags. */
       readonly pinned?: true;
       /** For the keys of a lock: the node may omit all but those that `QueueIndex` finds around this token. */
       readonly queue?: { readonly token: number; readonly isEtcd: boolean };

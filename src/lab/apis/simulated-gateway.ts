@@ -2,7 +2,6 @@ import type { Client } from "../../client/client.ts";
 import { GatewayMemory } from "../../core/admission/gateway-memory.ts";
 import type { Bounds } from "../../core/base/bounds.ts";
 import { concatBytes, EMPTY_BYTES } from "../../core/base/bytes.ts";
-import { CLUSTER_LATEST } from "../../core/base/cluster-version.ts";
 import type { Address, Crypto, MessageStream } from "../../core/base/seams.ts";
 import { decodeCall, decodeNodeMessage, isCall, RIGHTS_CHANGED } from "../../core/wire/port-codec.ts";
 import type { Reply } from "../../core/wire/reply-messages.ts";
@@ -86,7 +85,6 @@ export class SimulatedGateway implements ClientProgram {
         port: new NodePort(stream),
         clock: host,
         timers: host,
-        clusterVersion: () => CLUSTER_LATEST,
       };
       const services = {
         KV: kvService(TXN_OPERATIONS_MAX, bounds),

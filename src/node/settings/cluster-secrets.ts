@@ -62,8 +62,7 @@ export function joinPlan(view: MembersView, { id: node }: Member, pair: KeyPair 
   const { clusterId, genesis, membership: joined, clusterKeys } = view;
   const plan = { clusterId, genesis, joined, node };
   if (pair === undefined) return plan;
-  if (clusterKeys === undefined)
-    throw new Error("the leader did not send the cluster key: it runs an older version; upgrade it first");
+  if (clusterKeys === undefined) throw new Error("the leader did not send the cluster key");
   const isSecured = genesis.members.some(({ key }) => key === undefined);
   const known = joined.members.flatMap(({ id, key }) => (key === undefined ? [] : [[id, key] as const]));
   const memberKeys = isSecured ? { memberKeys: new Map(known) } : {};

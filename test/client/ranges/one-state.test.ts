@@ -3,8 +3,6 @@ import type { RangeOptions } from "../../../src/client/options.ts";
 import type { GetReply } from "../../../src/client/replies.ts";
 import { text } from "../../../src/client/text.ts";
 import type { RangeItem } from "../../../src/core/wire/reply-messages.ts";
-import { Reads } from "../../../src/node/runtime/reads/reads.ts";
-import { override, restoreOverrides } from "../../framework/override.ts";
 import { failureOf } from "../../framework/simulation/slow-cluster.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 
@@ -76,20 +74,6 @@ t.test("under a sharded prefix, each group shows one state", async (t) => {
   const items = await listed({ prefix: "s/7/", keysOnly: true, consistency: "sequential" }, deleting);
   t.same(keysOf(items), ["s/7/a", "s/7/b", "s/7/c"]);
   t.ok(items[0]?.timeLeftMs && items.every(({ record }) => record.value.length === 0));
-});
-
-t.test("pages of a 0.12.0 node show one state too, with the TTLs", async (t) => {
-  t.teardown(restoreOverrides);
-  override(Reads.prototype, "begin", (begin) => (origin, request) => {
-    const { pinned: _, ...known } = request as typeof request & { pinned?: true };
-    begin(origin, known);
-  });
-  for (const prefix of ["old/", "s/old/"]) {
-    for (const key of "abc") await ended(client.put(`${prefix}${key}`, "", { ttlMs: 600_000 }));
-    const items = await listed({ prefix }, () => ended(client.put(`${prefix}d`, "")));
-    t.same(keysOf(items), [`${prefix}a`, `${prefix}b`, `${prefix}c`]);
-    t.ok(items.every(({ timeLeftMs = 0 }) => timeLeftMs > 500_000));
-  }
 });
 
 t.test("several keys are read in one state", async (t) => {

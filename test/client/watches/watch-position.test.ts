@@ -87,11 +87,6 @@ t.test("a damaged cursor, or one of other keys, is refused", async (t) => {
   const cursor = "c752f.752f.e8-5.e8-7";
   for (const good of [cursor, `${cursor}~0.e8-0.e8-2s`, "c752f..sg-5~0.sg-3", "c752f..sg-5~from"])
     t.equal(formatCursor(parseCursor(good, UNDER)), good);
-  t.equal(
-    formatCursor(parseCursor(`${cursor}~1x9kq2.300`, UNDER)),
-    cursor,
-    "an event ID of 0.12.0 loses nothing",
-  );
   for (const bad of [
     "",
     "0.1",

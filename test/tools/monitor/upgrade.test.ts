@@ -3,6 +3,7 @@ import {
   CLUSTER_0_5,
   CLUSTER_0_6,
   CLUSTER_0_9,
+  CLUSTER_0_12,
   type ClusterVersion,
 } from "../../../src/core/base/cluster-version.ts";
 import type { PolledMember } from "../../../src/tools/monitor/poll.ts";
@@ -31,11 +32,11 @@ t.test("a downgrade is possible while a member runs a release newer than the clu
   t.strictSame(upgrade(CLUSTER_0_6, "0.6.0", "0.6.12").downgrade, { kind: "none" });
 });
 
-t.test("a node of this release raises an older cluster to 0.12.0, and refuses earlier members", async (t) => {
-  const mixed = upgrade(CLUSTER_0_9, "0.11.0", "0.12.0", "0.13.0");
-  t.strictSame(mixed.downgrade, { kind: "open", release: "0.12.0" });
+t.test("a node of this release raises an older cluster to 0.13.0, and refuses earlier members", async (t) => {
+  const mixed = upgrade(CLUSTER_0_12, "0.12.0", "0.13.0", "0.14.0");
+  t.strictSame(mixed.downgrade, { kind: "open", release: "0.13.0" });
   t.strictSame(refusedMembers(mixed), ["n1"]);
-  t.strictSame(refusedMembers(upgrade(CLUSTER_0_9, "0.11.0", "0.12.0")), []);
+  t.strictSame(refusedMembers(upgrade(CLUSTER_0_12, "0.12.0", "0.13.0")), []);
 });
 
 t.test("a downgrade can reach the oldest release that supports the cluster version", async (t) => {

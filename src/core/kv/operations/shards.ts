@@ -1,5 +1,4 @@
 import { copyBytes } from "../../base/bytes.ts";
-import { CLUSTER_0_13, CLUSTER_FLOOR } from "../../base/cluster-version.ts";
 import type { Failure } from "../../base/errors.ts";
 import { failure } from "../../base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
@@ -47,11 +46,6 @@ export const repairMap = operation({
   result: {},
   access: () => "admin",
   acts: ({ changes }) => mapActs(changes),
-  versionNeeded(operation) {
-    const changes = decodeShape(MAP_REPAIRS, operation.changes);
-    const holds = typeof changes !== "string" && changes.some(({ kind }) => kind === "hold-placement");
-    return holds ? CLUSTER_0_13 : CLUSTER_FLOOR;
-  },
   valueCost: READS_NO_VALUE,
   apply: (change, draft) =>
     applyChanges(change, MAP_REPAIRS, draft) ?? {

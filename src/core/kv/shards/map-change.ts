@@ -1,6 +1,6 @@
 import { unreachable } from "../../base/assert.ts";
 import { compareBytes, equalBytes } from "../../base/bytes.ts";
-import { CLUSTER_FLOOR, hasRule } from "../../base/cluster-version.ts";
+import { hasRule } from "../../base/cluster-version.ts";
 import type { GroupId, NodeId } from "../../base/ids.ts";
 import { ROOT_GROUP } from "../../base/ids.ts";
 import {
@@ -105,11 +105,8 @@ export function supportedChanges(
   changes: readonly MapChange[],
   version: number | undefined,
 ): readonly MapChange[] {
-  return changes.filter(({ kind }) => {
-    // A leader of the last release does not raise an older cluster to the floor.
-    if (kind === "set-size") return (version ?? 0) >= CLUSTER_FLOOR;
-    return kind !== "hold-placement" || hasRule(version, "held-placement");
-  });
+  // A leader of the last release does not raise an older cluster to the floor.
+  return changes.filter(({ kind }) => kind !== "hold-placement" || hasRule(version, "held-placement"));
 }
 
 /** Applies the changes and returns the next epoch's map, or the reason for rejecting them. */

@@ -2,7 +2,7 @@ import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { KEY_BYTES } from "../../base/seams.ts";
 import { decodeShape, encodeShape, listOf, oneOf, struct, TEXT } from "../../base/shape.ts";
 import { GRANTS } from "../../kv/access/grants.ts";
-import { ROLES, ROLES_BEFORE_0_4 } from "../../kv/access/principal.ts";
+import { ROLES } from "../../kv/access/principal.ts";
 import {
   bytesField,
   countField,
@@ -46,8 +46,7 @@ function principalBody(item: PrincipalItem): kvd.PrincipalItem.$Properties {
   const { id, role, prefix, graceLeftMs, grants = [], roles = [], passwordTag = "" } = item;
   return {
     id,
-    // An older client would drop the entire reply if it contained an unknown role.
-    role: wordNumber(ROLES, ROLES_BEFORE_0_4.includes(role) ? role : "read-only"),
+    role: wordNumber(ROLES, role),
     details: encodeShape(DETAILS, { role, grants, roles, passwordTag }),
     prefix,
     rotated: graceLeftMs !== undefined,

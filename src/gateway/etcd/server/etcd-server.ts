@@ -70,13 +70,12 @@ export class EtcdServer {
     const { node, intake, connectionsMax, onSurplus } = options;
     const firstRevision = new FirstRevision(port, node);
     const callers = new Callers(api, node, options);
-    const queues = { ...api, clusterVersion: () => node.view?.status.clusterVersion };
     const services = {
       KV: kvService(options.txnOperationsMax),
       Lease: leaseService(),
       Watch: watchService(api),
-      Lock: lockService(queues),
-      Election: electionService(queues),
+      Lock: lockService(api),
+      Election: electionService(api),
       Cluster: clusterService(node),
       Auth: authService(node, callers),
       Health: healthService(node),

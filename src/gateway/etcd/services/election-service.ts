@@ -3,11 +3,11 @@ import type { TxnStep } from "../../../core/kv/arguments/operation-parts.ts";
 import { leaseIdsOf } from "../../../core/kv/lease-id.ts";
 import { EtcdError, etcdError } from "../../../system/etcd-protocol/errors.ts";
 import type { LeaderKey } from "../../../system/etcd-protocol/messages.generated.ts";
-import { keyValueOf, leaseOrNew, type QueueApi, queueOf, win } from "./queue.ts";
-import type { EtcdCall, Service } from "./service.ts";
+import { keyValueOf, leaseOrNew, queueOf, win } from "./queue.ts";
+import type { EtcdApi, EtcdCall, Service } from "./service.ts";
 
 /** etcd's Election service. Candidates queue under the election name, and the first is the leader. */
-export function electionService(api: QueueApi): Service<"Election"> {
+export function electionService(api: EtcdApi): Service<"Election"> {
   return {
     async Campaign(request, call) {
       const { key, token, lease, revision } = await win(request, api, call);

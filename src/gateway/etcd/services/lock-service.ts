@@ -1,8 +1,8 @@
 import { etcdError } from "../../../system/etcd-protocol/errors.ts";
-import { type QueueApi, win } from "./queue.ts";
-import type { Service } from "./service.ts";
+import { win } from "./queue.ts";
+import type { EtcdApi, Service } from "./service.ts";
 
-export function lockService(api: QueueApi): Service<"Lock"> {
+export function lockService(api: EtcdApi): Service<"Lock"> {
   return {
     async Lock({ name, lease }, call) {
       const { key, revision } = await win({ name, lease }, api, call);

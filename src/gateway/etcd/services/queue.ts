@@ -1,6 +1,5 @@
 import { present } from "../../../core/base/assert.ts";
 import { concatBytes } from "../../../core/base/bytes.ts";
-import { hasRule } from "../../../core/base/cluster-version.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { DEFAULT_TIMEOUT_MS, RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../../core/base/limits.ts";
 import { LOST_PLACE, LockQueue, type QueueStore } from "../../../core/calls/lock-queue.ts";
@@ -20,11 +19,6 @@ import { View, type ViewCall } from "./view.ts";
 const DEFAULT_TTL_MS = 60_000;
 const PAGE = { kind: "range", limit: RANGE_PAGE_KEYS_MAX, bytesMax: RANGE_PAGE_BYTES_MAX } as const;
 
-export interface QueueApi extends EtcdApi {
-  /** Undefined until the node has reported it. */
-  readonly clusterVersion: () => number | undefined;
-}
-
 /** The queue of a lock or election, for one call. */
 export function queueOf(name: Uint8Array, api: EtcdApi, call: EtcdCall): LockQueue {
   return new LockQueue(queueKeys(name, true), storeOf(api, call));
@@ -33,15 +27,14 @@ export function queueOf(name: Uint8Array, api: EtcdApi, call: EtcdCall): LockQue
 /** Waits for a lock, or with a `value` for an election. A lease that has queued before keeps its place. */
 export async function win(
   { name, lease: named, value }: { name: Uint8Array; lease: bigint; value?: Uint8Array },
-  api: QueueApi,
+  api: EtcdApi,
   call: EtcdCall,
 ) {
   const lease = await leaseOrNew(named, call);
   const { leaseId } = leaseIdsOf(lease);
   const keys = named === 0n ? { key: etcdLockKey(name, lease) } : await unusedKey(name, lease, call);
-  const lastWriterReports = hasRule(api.clusterVersion(), "confirmed-etcd-locks");
   try {
-    const contender = { ...keys, leaseId, value, lastWriterReports, signal: call.signal };
+    const contender = { ...keys, leaseId, value, signal: call.signal };
     const acquired = await queueOf(name, api, call).acquire(contender);
     return { lease, ...present(acquired, "a wait without an end gets the lock") };
   } catch (error) {

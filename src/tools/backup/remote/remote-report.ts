@@ -1,5 +1,4 @@
 import type { Client } from "../../../client/client.ts";
-import { hasRule } from "../../../core/base/cluster-version.ts";
 import { NEVER_MS, OBSTACLE_MS } from "../../../core/kv/watched-backups.ts";
 import { backupAges } from "../../monitor/backup-findings.ts";
 import { answeredOf } from "../../monitor/findings.ts";
@@ -28,7 +27,7 @@ export class RemoteReport {
   async #send(untilMs: number | undefined, signal: AbortSignal): Promise<void> {
     if (this.#reportedMs === undefined) {
       const answered = answeredOf(await pollMembers(this.#client, NODE_TIMEOUT_MS));
-      if (!answered.some(({ status }) => hasRule(status.clusterVersion, "watched-backups"))) return;
+      if (answered.length === 0) return;
       this.#reportedMs = backupAges(answered).find(({ name }) => name === this.#name)?.untilMs;
     }
     // A job that tries to upload no longer refuses to.

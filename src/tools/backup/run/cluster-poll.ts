@@ -1,5 +1,4 @@
 import { toHex } from "../../../core/base/bytes.ts";
-import { hasRule } from "../../../core/base/cluster-version.ts";
 import { failure, KvdError } from "../../../core/base/errors.ts";
 import { metricOf, metricsIn } from "../../../core/base/metrics.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
@@ -65,9 +64,7 @@ export async function pollCluster(context: BackupContext, keep: KeepRule): Promi
       principalTag(id, role, prefix, keyTag + passwordTag),
     ),
     leader_lease_ms: status.leaderLeaseMs,
-    ...(hasRule(status.clusterVersion, "expected-backups") && {
-      backups: backupNames(status.measures, settings.name),
-    }),
+    backups: backupNames(status.measures, settings.name),
     keep,
     ...(room?.shared && { shared_disk: room.shared }),
   };

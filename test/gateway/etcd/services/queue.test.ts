@@ -1,7 +1,6 @@
 import t, { type Test } from "tap";
 import { bytesOf } from "../../../../src/client/arguments/key-bytes.ts";
 import type { Client } from "../../../../src/client/client.ts";
-import { CLUSTER_0_12, CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
 import { win } from "../../../../src/gateway/etcd/services/queue.ts";
 import { sharedEtcdApi } from "../../../framework/etcd/shared-etcd-api.ts";
 import { textOf } from "../../../framework/etcd/watcher.ts";
@@ -126,12 +125,12 @@ t.test("the library and etcd's clients wait for each other", async (t) => {
 });
 
 /** A queue in virtual time, with the lease 1. */
-async function simulatedQueue(t: Test, version = CLUSTER_LATEST) {
+async function simulatedQueue(t: Test) {
   const api = await SimulatedEtcdApi.with(t);
   await api.ask("Lease.LeaseGrant", { ID: 1n, TTL: 600 });
   const { clock, timers } = api.cluster.seams();
   const lock = (call: ReturnType<typeof api.call>) =>
-    win({ name, lease: 1n }, { port: api.gateway.port, clock, timers, clusterVersion: () => version }, call);
+    win({ name, lease: 1n }, { port: api.gateway.port, clock, timers }, call);
   return { api, lock };
 }
 
@@ -167,12 +166,10 @@ t.test("a call that is canceled as it finds the lock free does not keep it", asy
   t.same(await api.contents(), []);
 });
 
-for (const [version, title, left] of [
-  [CLUSTER_LATEST, "leaves, although its turn has come meanwhile", undefined],
-  [CLUSTER_0_12, "stays while an older node may have reported the lock", 2],
-] as const)
-  t.test(`the key of a repeated call that is canceled ${title}`, async (t) => {
-    const { api, lock } = await simulatedQueue(t, version);
+t.test(
+  "the key of a repeated call that is canceled leaves, although its turn has come meanwhile",
+  async (t) => {
+    const { api, lock } = await simulatedQueue(t);
     const { admin } = api.cluster;
     await api.wait(admin.put("job/ff", ""));
     await api.wait(admin.put(keyOf(1n), "", { leaseId: 1 }));
@@ -185,8 +182,9 @@ for (const [version, title, left] of [
     Reflect.deleteProperty(api.nodeStream, "flush");
     api.nodeStream.flush();
     t.match(await api.wait(ended), /canceled/);
-    t.equal((await api.wait(admin.get(keyOf(1n)))).record?.version, left);
-  });
+    t.equal((await api.wait(admin.get(keyOf(1n)))).record, undefined);
+  },
+);
 
 t.test("a proclamation moves the leader's key to the lease that it names", async (t) => {
   const { etcd, client } = await sharedEtcdApi(t);

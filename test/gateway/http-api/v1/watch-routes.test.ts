@@ -213,16 +213,6 @@ t.test("a poll waits for a slow group only during its first second", async (t) =
   }
 });
 
-t.test(
-  "a watch fails if a node of 0.12.0 cannot finish a revision from before its keys were sharded",
-  async (t) => {
-    const answer = await pollGroups(t, "30s", (_, { skip }) =>
-      skip === 0 ? { afterMs: 0, keys: ["t0", "u0"], skip: 2 } : MOVED,
-    );
-    t.match(answer, { status: 410, json: { code: "compacted" } });
-  },
-);
-
 t.test("a position that the cluster has not reached is reset, unless the client chose it", async (t) => {
   const resumed = async (query: string, id: string) => {
     const simulated = simulatedGateway(t);

@@ -1,9 +1,9 @@
 import t from "tap";
 import {
   CLUSTER_0_2,
-  CLUSTER_0_9,
-  CLUSTER_0_13,
+  CLUSTER_0_12,
   CLUSTER_FLOOR,
+  CLUSTER_LATEST,
   type ClusterVersion,
 } from "../../../../src/core/base/cluster-version.ts";
 import { BALLOT_ZERO, ballot, nodeId, ROOT_GROUP, slot } from "../../../../src/core/base/ids.ts";
@@ -137,21 +137,21 @@ t.test("nothing that a member says over our own link counts before it is written
 
 t.test("a node below the floor or the cluster version is refused, and told what to install", async (t) => {
   const { home, links } = harness([KNOWN]);
-  t.match(links.judge(hello({ version: CLUSTER_0_9 })), {
+  t.match(links.judge(hello({ version: CLUSTER_0_12 })), {
     code: "version",
-    message: /^n1 .* install kvd 0\.12\.0/,
+    message: /^n1 .* install kvd 0\.13\.0/,
   });
   t.equal(links.judge(hello()).kind, "welcome");
-  home.clusterVersion = CLUSTER_0_13;
-  t.match(links.judge(hello()), { code: "version", message: /^n1 .* install kvd 0\.13\.0/ });
-  t.equal(links.judge(hello({ version: CLUSTER_0_13 })).kind, "welcome");
+  home.clusterVersion = CLUSTER_LATEST;
+  t.match(links.judge(hello()), { code: "version", message: /^n1 .* install kvd 0\.14\.0/ });
+  t.equal(links.judge(hello({ version: CLUSTER_LATEST })).kind, "welcome");
 });
 
 t.test("the common version is that of the oldest member, or the floor if one was not met", async (t) => {
   const { disks, roster } = harness([KNOWN]);
   t.equal(disks.commonVersion, CLUSTER_FLOOR);
-  for (const { id } of roster.members) disks.onUp(hello({ node: id, version: CLUSTER_0_13 }));
-  t.equal(disks.commonVersion, CLUSTER_0_13);
+  for (const { id } of roster.members) disks.onUp(hello({ node: id, version: CLUSTER_LATEST }));
+  t.equal(disks.commonVersion, CLUSTER_LATEST);
   disks.onUp(hello());
   t.equal(disks.commonVersion, CLUSTER_FLOOR);
 });
@@ -161,7 +161,7 @@ t.test("an older node that is connected when the cluster version rises is cut of
   links.onUp(7 as LinkId, hello(), false);
   links.tick(0);
   t.same(closed, []);
-  home.clusterVersion = CLUSTER_0_13;
+  home.clusterVersion = CLUSTER_LATEST;
   links.tick(1);
   t.same(closed, [7]);
 });

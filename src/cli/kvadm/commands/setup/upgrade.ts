@@ -1,6 +1,5 @@
 import type { Client } from "../../../../client/client.ts";
 import {
-  CLUSTER_0_13,
   CLUSTER_0_14,
   CLUSTER_FLOOR,
   CLUSTER_LATEST,
@@ -32,10 +31,6 @@ import { demandYes } from "../../../shared/terminal/confirmation.ts";
 const RELEASE = releaseOf(CLUSTER_LATEST);
 /** The user-visible features that each cluster version enables. */
 const ENABLED = [
-  [CLUSTER_0_13, "numeric comparisons with < and > in transactions"],
-  [CLUSTER_0_13, "a history that keeps the TTL of every replaced key, for restores and exports"],
-  [CLUSTER_0_13, "lease ids that etcdctl cannot mistake for one another"],
-  [CLUSTER_0_13, "canceled shard moves that kvd does not plan again"],
   [CLUSTER_0_14, "range deletes that spare keys created after their preview or count"],
   [CLUSTER_0_14, "sharded keys that never expire early, and backups of their TTLs in a new group"],
   [

@@ -1,4 +1,4 @@
-import { CLUSTER_0_13, CLUSTER_FLOOR, hasRule } from "../../../base/cluster-version.ts";
+import { hasRule } from "../../../base/cluster-version.ts";
 import type { Failure } from "../../../base/errors.ts";
 import { fence, field, flag, owner } from "../../arguments/fields.ts";
 import type { Choice, Lifetime, StepAnswer, TxnStep } from "../../arguments/operation-parts.ts";
@@ -9,14 +9,7 @@ import { rewritesOfChange } from "../modify.ts";
 import { operation, type Rewrite } from "../operation.ts";
 import { invalidTxnReason } from "./invalid-txn-reason.ts";
 import { runTxn } from "./txn-run.ts";
-import {
-  changedByChoice,
-  choiceAccess,
-  comparesOf,
-  readByChoice,
-  stepsOf,
-  valueCostOfChoice,
-} from "./txn-steps.ts";
+import { changedByChoice, choiceAccess, readByChoice, stepsOf, valueCostOfChoice } from "./txn-steps.ts";
 
 /** Runs `steps` if all compares succeed, or `otherwise` if any fails. Steps run atomically and in order. */
 export const txn = operation({
@@ -44,8 +37,6 @@ export const txn = operation({
     }),
   needsSpace: (operation) =>
     stepsOf(operation).some(({ kind }) => kind === "put" || kind === "update" || kind === "modify"),
-  versionNeeded: (operation) =>
-    comparesOf(operation).some(({ target }) => target === "integer") ? CLUSTER_0_13 : CLUSTER_FLOOR,
   isAudited: (operation) => stepsOf(operation).some(({ kind }) => kind === "delete-range"),
   acts: (operation, result) => actsOf(operation, result, result.revision),
   valueCost: valueCostOfChoice,
