@@ -66,7 +66,8 @@ t.test(
       leaving.abort();
       await lost;
       await whenWaiting(0);
-      t.match(await ask("DELETE", `${first}/v1/locks/app/job?lease=${claim.lease}&${LONG_TIMEOUT}`), {
+      const mine = `lease=${claim.lease}&fencing_token=${latter}`;
+      t.match(await ask("DELETE", `${first}/v1/locks/app/job?${mine}&${LONG_TIMEOUT}`), {
         status: 200,
       });
       t.match(await ask("GET", `${second}/v1/locks/app/job?${LONG_TIMEOUT}`), { json: { held: false } });

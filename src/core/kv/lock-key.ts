@@ -8,6 +8,7 @@ import { etcdLeaseId, type LeaseIds } from "./lease-id.ts";
 
 const LEASE_DIGITS = 16;
 const PADDED = new RegExp(`^/[0-9a-f]{${LEASE_DIGITS}}$`);
+/** A gateway of 0.13.0 writes such a key for a moment, when it releases a lock without a token. */
 const RELEASE_MARK = /\/r-[0-9a-f]{14}$/;
 const SLASH = 0x2f;
 
@@ -49,11 +50,6 @@ export function queueKeys(name: Uint8Array, isEtcd = false): QueueKeys {
 export function isQueued({ start, isEtcd }: QueueKeys, key: Uint8Array, record: LeaseIds): boolean {
   if (isEtcd) return !RELEASE_MARK.test(keyText(key));
   return lockOf(key, record)?.length === start.lastIndexOf(SLASH);
-}
-
-/** The key whose history shows that this one was released without a token. It is no longer, and is in no queue. */
-export function releaseMark(key: Uint8Array): Uint8Array {
-  return textBytes(keyText(key).replace(/00(?=.{14}$)/, "r-"));
 }
 
 /** The lease id in a key that `lockKey` could have made. Replaying the log depends on this rule. */

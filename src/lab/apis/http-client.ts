@@ -148,18 +148,14 @@ export class HttpClient implements Api {
     return { name, leaseId, key: body.key, token: body.fencing_token, revision: body.revision };
   }
 
-  /** All attempts of one release identify it alike: by its token, by an idempotency key, or not at all while that is allowed. */
-  async release(acquired: Acquired): Promise<unknown> {
-    const { name, leaseId, token = 0 } = acquired;
+  /** All attempts of one release identify it alike: by its token, or by an idempotency key. */
+  release({ name, leaseId: lease, token = 0 }: Acquired): Promise<unknown> {
     const route = `DELETE ${this.#caller.random.pick(QUEUES)}` as const;
-    const request = { route, params: { "*": name }, query: { lease: leaseId } };
-    const withToken = () => this.#send({ ...request, query: { lease: leaseId, fencing_token: token } }, true);
-    if (token % 3 === 0) return withToken();
-    if (token % 3 === 1)
-      return this.#send({ ...request, headers: { "idempotency-key": `release-${token}` } }, true);
-    return this.#send(request, true).catch((error: unknown) =>
-      hasCode(error, "condition_failed") ? withToken() : Promise.reject(error),
-    );
+    const identity =
+      token % 2 === 0
+        ? { query: { lease, fencing_token: token } }
+        : { query: { lease }, headers: { "idempotency-key": `release-${token}` } };
+    return this.#send({ route, params: { "*": name }, ...identity }, true);
   }
 
   async *observe(name: string): AsyncGenerator<number> {

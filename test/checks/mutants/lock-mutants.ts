@@ -18,13 +18,10 @@ export const LOCK_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "late-release-frees-lock",
-    breaks: "a release without a token deletes whichever entry its lease has by now",
+    breaks: "a release ignores its token, and deletes whichever entry its lease has by now",
     ...CONTENDED,
     apply: () =>
-      override(releases, "releaseOnce", () => async ({ client, change }, _, key) => {
-        const reply = await client.delete(key, change);
-        return reply.deleted ? reply : undefined;
-      }),
+      override(releases, "release", (release) => (context, key) => release(context, key, undefined)),
   },
   {
     name: "late-unlock-frees-lock",

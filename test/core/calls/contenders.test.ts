@@ -6,7 +6,6 @@ import { bytesOf } from "../../../src/client/arguments/key-bytes.ts";
 import { text } from "../../../src/client/text.ts";
 import { GatewayMemory } from "../../../src/core/admission/gateway-memory.ts";
 import { BOUNDS } from "../../../src/core/base/bounds.ts";
-import { CLUSTER_LATEST } from "../../../src/core/base/cluster-version.ts";
 import { pause } from "../../../src/core/calls/pause.ts";
 import { electionService } from "../../../src/gateway/etcd/services/election-service.ts";
 import { lockService } from "../../../src/gateway/etcd/services/lock-service.ts";
@@ -41,7 +40,6 @@ async function setUp(t: Test, seed: number) {
       ...gateway,
       crypto: new SystemCrypto(),
       bounds: BOUNDS,
-      clusterVersion: () => CLUSTER_LATEST,
       services: {},
       memory: new GatewayMemory(),
       resets: new Set<() => void>(),
@@ -87,18 +85,15 @@ async function setUp(t: Test, seed: number) {
         { route: "POST /v1/locks/*", params, body: { lease, wait: "40ms" } },
         [200],
       );
-      const ask = ({ query, headers = {} }: ReturnType<typeof identity>) =>
-        http({ route: "DELETE /v1/locks/*", params, headers, query: { lease, ...query } }, [200, 404, 409]);
-      const release = async () =>
-        (await ask(identity(body.fencing_token))).status === 409 &&
-        ask({ query: { fencing_token: body.fencing_token } });
+      const { query, headers = {} } = identity(body.fencing_token);
+      const release = () =>
+        http({ route: "DELETE /v1/locks/*", params, headers, query: { lease, ...query } }, [200, 404]);
       return { key: body.key, release };
     };
   const call = ({ port }: Gateway, signal: AbortSignal) => ({ ...callOf(port), signal });
   const interfaces: Record<string, Acquire> = {
     "HTTP with a token": overHttp((token) => ({ query: { fencing_token: token } })),
     "HTTP with an idempotency key": overHttp((token) => ({ headers: { "idempotency-key": `${token}` } })),
-    "HTTP without either": overHttp(() => ({})),
     async Lock(id) {
       const request = { name, lease: BigInt(id) };
       const { key = name } = await repeated((at, closed) => lockService(at).Lock(request, call(at, closed)));

@@ -54,7 +54,8 @@ class Http {
     const answer = await this.#send({ ...request, headers: { ...request.headers, ...this.#fence(ask) } });
     const [shown = {}] = answer.lines;
     if (ask.kind === "leader" && shown["held"] === false) return refused("not_found");
-    if (ask.kind === "try" && answer.status < 300) await this.#release(ask.lock, Number(shown["lease"]));
+    if (ask.kind === "try" && answer.status < 300)
+      await this.#release(ask.lock, `${shown["lease"]}`, `${shown["fencing_token"]}`);
     if (answer.status < 300) return this.#told(ask, answer);
     const code = String(shown["code"]);
     // HTTP has an error status for these; the other surfaces have an answer.
@@ -63,8 +64,12 @@ class Http {
     return this.#json.refusal(shown);
   }
 
-  async #release(name: string, lease: number): Promise<void> {
-    await this.#send({ method: "DELETE", path: `/v1/locks/${PREFIX}${name}`, query: { lease: `${lease}` } });
+  async #release(name: string, lease: string, fencing_token: string): Promise<void> {
+    await this.#send({
+      method: "DELETE",
+      path: `/v1/locks/${PREFIX}${name}`,
+      query: { lease, fencing_token },
+    });
   }
 
   async #send({ method = "GET", path, query = {}, headers = {}, body }: HttpRequest): Promise<Answer> {

@@ -110,7 +110,7 @@ for (const queue of ["/v1/locks/job", "/v1/elections/primary"]) {
   await ask(`GET ${queue}`, 200);
   await ask(`GET ${queue}`, 200, undefined, EVENTS);
   await ask("GET /v1/locks", 200);
-  await ask(`DELETE ${queue}?lease=${lease}`, 200);
+  await ask(`DELETE ${queue}?lease=${lease}`, 200, undefined, { "idempotency-key": queue });
 }
 
 for (const method of ["POST", "PUT"]) await ask(`${method} /v1/leases/${lease}/keepalive`, 200);

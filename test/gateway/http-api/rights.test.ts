@@ -18,7 +18,7 @@ function lockRequests(path: string): Readonly<Record<string, readonly Line[]>> {
       (prefix) => [`POST ${path}/${prefix}job`, json({ lease: 1, wait: "1ms" })],
     ],
     [`PUT ${path}/*`]: [(prefix) => [`PUT ${path}/${prefix}job`, json({ lease: 1, value: "you" })]],
-    [`DELETE ${path}/*`]: [(prefix) => [`DELETE ${path}/${prefix}job?lease=1`]],
+    [`DELETE ${path}/*`]: [(prefix) => [`DELETE ${path}/${prefix}job?lease=1&fencing_token=1`]],
   };
 }
 

@@ -9,12 +9,12 @@ import { badRequest, HttpError, notFound } from "../http/http-error.ts";
 import { lockNameOf } from "../http/item-path.ts";
 import { JSON_MEDIA_TYPE, JsonFields, preferredType } from "../http/json-fields.ts";
 import { checkedValue } from "../http/keys.ts";
-import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
+import type { Answer, Input, Plan, Route } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, list, object, octets, orNull, TEXT } from "../http/schemas.ts";
 import { ENVELOPE_BYTES } from "../simple/simple-writes.ts";
 import { claim, type LockLease } from "./lock-claim.ts";
 import { observed, seen } from "./lock-events.ts";
-import { release, releaseOnce } from "./lock-release.ts";
+import { release } from "./lock-release.ts";
 
 const EVENTS_TYPE = "text/event-stream";
 const WAIT_MS_MAX = 60_000;
@@ -149,7 +149,7 @@ function routesOf(words: Words): readonly Route[] {
           kind: "integer",
           min: 1,
           max: Number.MAX_SAFE_INTEGER,
-          describe: "the acquisition to end; needed if the lease has held or released this name before",
+          describe: "the acquisition to end; required unless the request has an Idempotency-Key",
         },
         ...CHANGE_PARAMETERS,
       ],
@@ -160,7 +160,6 @@ function routesOf(words: Words): readonly Route[] {
         replies: {
           200: jsonContent("done", object({ lease: COUNT, revision: COUNT })),
           404: NO_PLACE,
-          409: jsonContent("the request needs a fencing_token or an Idempotency-Key", object({})),
         },
       },
       plan: planRelease,
@@ -246,17 +245,14 @@ function planRelease({ remainder, query, headers }: Input): Plan {
   const leaseId = query.lease("lease");
   if (leaseId === undefined) throw badRequest("no lease specified; add ?lease=ID");
   const token = query.integer("fencing_token", 1, Number.MAX_SAFE_INTEGER);
-  const key = lockKey(name, leaseId);
-  const released = async (context: Context) => {
-    if (token !== undefined) return release(context, key, token);
-    if (headers["idempotency-key"] === undefined) return releaseOnce(context, name, key);
-    const reply = await context.client.delete(key, context.change);
-    return reply.deleted ? reply : undefined;
-  };
+  if (token === undefined && headers["idempotency-key"] === undefined)
+    throw badRequest(
+      "add &fencing_token= with the token that you got for the lock, or send an Idempotency-Key; otherwise a late copy of this request could end a later acquisition",
+    );
   return {
     touches: touchesOf("write", name),
     act: async (context) => {
-      const reply = await released(context);
+      const reply = await release(context, lockKey(name, leaseId), token);
       if (reply === undefined) throw notQueued(leaseId);
       return json({ lease: leaseId, revision: reply.revision }, reply);
     },

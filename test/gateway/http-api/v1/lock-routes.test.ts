@@ -36,8 +36,11 @@ t.test("a lock is taken for a lease, refused to another one, shown and released"
       json: { code: "lock_held", outcome: "not_applied", retryable: true },
     });
   t.match((await ask(`GET ${LOCK}`)).json, { held: true, fencing_token: token, lease: mine, waiters: 0 });
-  t.match(await ask(`DELETE ${LOCK}?lease=${other}`), { status: 404 });
-  t.match(await ask(`DELETE ${LOCK}?lease=${mine}`), { status: 200, json: { lease: mine } });
+  t.match(await ask(`DELETE ${LOCK}?lease=${other}&fencing_token=${token}`), { status: 404 });
+  t.match(await ask(`DELETE ${LOCK}?lease=${mine}&fencing_token=${token}`), {
+    status: 200,
+    json: { lease: mine },
+  });
   const next = await ask(`POST ${LOCK}`, body({ lease: other }));
   t.equal(next.status, 200);
   t.ok(Number(next.json["fencing_token"]) > token);
@@ -102,31 +105,21 @@ t.test("a repeated release with an idempotency key returns its first response", 
   t.match((await ask(`GET ${LOCK}`)).json, { held: true });
 });
 
-t.test("a late release cannot end a later acquisition, with or without a token", async (t) => {
+t.test("a late release cannot end a later acquisition", async (t) => {
   const { ask } = simulatedGateway(t);
-  const [mine, other] = [await lease(ask), await lease(ask)];
-  const acquire = async (lease: number, path = LOCK) =>
-    (await ask(`POST ${path}`, body({ lease }))).json["fencing_token"];
-  const release = async (lease: number, query = "", path = LOCK) =>
-    (await ask(`DELETE ${path}?lease=${lease}${query}`)).status;
-  const first = await acquire(mine);
-  t.equal((await ask(`POST ${LOCK}`, body({ lease: other, wait: "1s" }))).status, 409);
-  t.same([await release(mine), await release(mine)], [200, 404]);
-  const second = await acquire(mine);
-  t.match(await ask(`DELETE ${LOCK}?lease=${mine}`), { status: 409, json: { detail: /add fencing_token/ } });
-  t.same(
-    [await release(mine, `&fencing_token=${first}`), await release(mine, `&fencing_token=${second}`)],
-    [404, 200],
-  );
-  await acquire(other);
-  t.equal(await release(other), 200, "a wait that has timed out is no release");
-  await acquire(mine, "/v1/locks/another");
-  t.equal(await release(mine, "", "/v1/locks/another"), 200, "nor is that of another lock");
+  const mine = await lease(ask);
+  const acquire = async () => (await ask(`POST ${LOCK}`, body({ lease: mine }))).json["fencing_token"];
+  const release = async (token: unknown) =>
+    (await ask(`DELETE ${LOCK}?lease=${mine}&fencing_token=${token}`)).status;
+  const first = await acquire();
+  t.match(await ask(`DELETE ${LOCK}?lease=${mine}`), {
+    status: 400,
+    json: { detail: /fencing_token.*Idempotency-Key/ },
+  });
+  t.same([await release(first), await release(first)], [200, 404]);
+  const second = await acquire();
+  t.same([await release(first), await release(second)], [404, 200]);
   t.match((await ask("GET /v1/kv")).json, { count: 0 });
-  const third = "/v1/locks/third";
-  await release(mine, `&fencing_token=${await acquire(mine, third)}`, third);
-  await acquire(mine, third);
-  t.equal(await release(mine, "", third), 409, "the retry of a late release may have had a token");
 });
 
 t.test("a ttl grants a lease, which is revoked if the lock is refused", async (t) => {
@@ -225,7 +218,7 @@ t.test("a put renews the lease and names the holder; only the leader can proclai
     waiters: 1,
     waiting: [{ lease: other, value: "stands by" }],
   });
-  await ask(`DELETE ${OFFICE}?lease=${mine}`);
+  await ask(`DELETE ${OFFICE}?lease=${mine}`, { headers: { "idempotency-key": "resign" } });
   t.match((await ask(`GET ${OFFICE}`)).json, { value: "stands by", waiters: 0 });
 });
 
