@@ -1,6 +1,6 @@
 import { rm } from "node:fs/promises";
 import { resolve } from "node:path";
-import { EMPTY_BYTES, equalBytes, toHex } from "../../core/base/bytes.ts";
+import { EMPTY_BYTES, equalBytes } from "../../core/base/bytes.ts";
 import { ProgramError, usageError } from "../../core/base/program-error.ts";
 import { isLoopback } from "../../core/base/text/endpoint-text.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
@@ -136,7 +136,7 @@ export async function initMissing(run: Run, file: string): Promise<void> {
 async function make(node: NewNode): Promise<Result> {
   const { identity, name } = node;
   await initNode(node);
-  return resultOf(node, "created", `node ${name} of cluster ${toHex(identity.clusterId).slice(0, 16)}`);
+  return resultOf(node, "created", `node ${name} of cluster ${identity.clusterId.toHex().slice(0, 16)}`);
 }
 
 function resultOf(

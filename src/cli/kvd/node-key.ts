@@ -1,4 +1,3 @@
-import { toHex } from "../../core/base/bytes.ts";
 import { localError } from "../../core/base/program-error.ts";
 import { newKeyPair } from "../../node/settings/cluster-secrets.ts";
 import { keyOf } from "../../node/settings/node-keys-text.ts";
@@ -41,7 +40,7 @@ async function create(run: Run): Promise<Result> {
   }
   const { publicKey, privateKey } = newKeyPair(new SystemRandom());
   try {
-    await createDurably(path, `${toHex(privateKey)}\n`);
+    await createDurably(path, `${privateKey.toHex()}\n`);
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
     const message =
@@ -54,5 +53,9 @@ async function create(run: Run): Promise<Result> {
 }
 
 function resultOf(publicKey: Uint8Array, changed: boolean): Result {
-  return { kind: "node_key", json: { public_key: toHex(publicKey), changed }, text: `${toHex(publicKey)}\n` };
+  return {
+    kind: "node_key",
+    json: { public_key: publicKey.toHex(), changed },
+    text: `${publicKey.toHex()}\n`,
+  };
 }

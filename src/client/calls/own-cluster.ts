@@ -1,4 +1,4 @@
-import { copyBytes, EMPTY_BYTES, equalBytes, toHex } from "../../core/base/bytes.ts";
+import { copyBytes, EMPTY_BYTES, equalBytes } from "../../core/base/bytes.ts";
 import { hasOrigin } from "../../core/base/incarnation.ts";
 import { shareLineage } from "../../core/base/lineage.ts";
 import type { HelloReply } from "../../core/wire/members/hello-messages.ts";
@@ -39,8 +39,8 @@ export class OwnCluster {
     const isSecondTime = this.#candidates.has(node);
     this.#candidates.add(node);
     if (!isSecondTime && this.#candidates.size < nodes.length) return "candidate";
-    this.#left.add(toHex(this.id));
-    if (this.#bootstrapId !== undefined) this.#left.add(toHex(this.#bootstrapId));
+    this.#left.add(this.id.toHex());
+    if (this.#bootstrapId !== undefined) this.#left.add(this.#bootstrapId.toHex());
     this.#bootstrapId = undefined;
     this.#epoch = 0;
     return this.#take(welcome, "successor");
@@ -51,14 +51,16 @@ export class OwnCluster {
     if (!equalBytes(this.id, clusterId)) {
       // The files of a lost cluster have its lineage, but bootstrap an empty store.
       const isRestored = shareLineage(this.id, clusterId) && !hasOrigin(bootstrapId, "init");
-      if (!isRestored || this.#left.has(toHex(clusterId))) return "foreign";
+      if (!isRestored || this.#left.has(clusterId.toHex())) return "foreign";
       return pending === undefined ? "candidate" : "unproven";
     }
     if (bootstrapId === undefined) return pending !== undefined && this.#epoch > 0 ? "unproven" : "own";
     // A cluster that replaced all its early members before 0.9.0 has no bootstrap id, but a higher epoch than a new one.
     if (this.#bootstrapId === undefined) return epoch < this.#epoch ? "unproven" : "own";
     if (equalBytes(this.#bootstrapId, bootstrapId)) return "own";
-    return hasOrigin(bootstrapId, "restore") && !this.#left.has(toHex(bootstrapId)) ? "candidate" : "foreign";
+    return hasOrigin(bootstrapId, "restore") && !this.#left.has(bootstrapId.toHex())
+      ? "candidate"
+      : "foreign";
   }
 
   #take({ clusterId, bootstrapId, pending, epoch = 0 }: Welcome, standing: Standing): Standing {

@@ -8,7 +8,7 @@
 // Other numbers are in base 36.
 // An event ID abbreviates a cursor that has one revision: `42` follows revision 42, and `42.3` its third change.
 
-import { compareBytes, EMPTY_BYTES, equalBytes, fromHex, toHex } from "../../core/base/bytes.ts";
+import { compareBytes, EMPTY_BYTES, equalBytes, fromHex } from "../../core/base/bytes.ts";
 import type { KvdError } from "../../core/base/errors.ts";
 import { PREFIX_BYTES_MAX } from "../../core/base/limits.ts";
 import { isWithin } from "../../core/kv/access/key-access.ts";
@@ -29,13 +29,13 @@ const EVENT_ID = /^(\d{1,16})(?:\.(\d{1,6}))?$/;
 /** Formats a cursor. The watch must have started in all groups. */
 export function formatCursor({ marks, unfinished, isChosen }: Cursor): string {
   const sorted = marks.toSorted((left, right) => compareBytes(left.start, right.start));
-  const sections = Map.groupBy(sorted, ({ start }) => toHex(start));
+  const sections = Map.groupBy(sorted, ({ start }) => start.toHex());
   const parts = [...sections].map(([start, parts]) => {
-    return `${start}.${toHex(parts[0]?.scope?.prefix ?? EMPTY_BYTES)}${runsText(parts, parts[0]?.from ?? 0)}`;
+    return `${start}.${(parts[0]?.scope?.prefix ?? EMPTY_BYTES).toHex()}${runsText(parts, parts[0]?.from ?? 0)}`;
   });
   const text = `c${parts.join("_")}`;
   if (unfinished === undefined) return isChosen ? `${text}~${CHOSEN}` : text;
-  const index = [...sections.keys()].indexOf(toHex(unfinished.start));
+  const index = [...sections.keys()].indexOf(unfinished.start.toHex());
   return `${text}~${index.toString(36)}${runsText([{ ...unfinished, from: unfinished.skip }], 0)}`;
 }
 

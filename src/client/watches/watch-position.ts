@@ -1,4 +1,4 @@
-import { compareBytes, equalBytes, toHex } from "../../core/base/bytes.ts";
+import { compareBytes, equalBytes } from "../../core/base/bytes.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
 import { keyText } from "../../core/kv/key-text.ts";
 import { locate } from "../../core/kv/shards/location.ts";
@@ -84,7 +84,7 @@ export function lanesOf(map: ShardMap, marks: readonly Lane[]): ReadonlyMap<stri
   const lanes = joined(marks, (mark) => `${mark.group} ${mark.scope === undefined ? "" : arrivals(mark)}`);
   return new Map(
     lanes.map((lane) => [
-      `${lane.group} ${lane.from} ${lane.scope?.shards.toString(32)} ${toHex(lane.start)}-${lane.end && toHex(lane.end)}`,
+      `${lane.group} ${lane.from} ${lane.scope?.shards.toString(32)} ${lane.start.toHex()}-${lane.end?.toHex()}`,
       lane,
     ]),
   );

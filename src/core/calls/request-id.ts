@@ -1,4 +1,4 @@
-import { fromHex, toHex } from "../base/bytes.ts";
+import { fromHex } from "../base/bytes.ts";
 import { CLIENT_BYTES } from "../kv/command.ts";
 
 /** Identifies a change. All attempts with the same id are executed at most once in total. */
@@ -31,7 +31,7 @@ export interface IdOptions {
 
 /** `CLIENT:SEQUENCE:DEADLINE`, the client in hexadecimal. */
 export function formatRequestId(id: RequestId): string {
-  return `${toHex(id.client)}:${id.sequence}:${id.deadlineMs}`;
+  return `${id.client.toHex()}:${id.sequence}:${id.deadlineMs}`;
 }
 
 /** Parses a request ID as shown in error messages. Returns undefined if it is malformed. */

@@ -1,5 +1,3 @@
-import { toHex } from "../base/bytes.ts";
-
 /**
  * Converts bytes to a string with one UTF-16 unit per byte, for use as a map key. `<` matches unsigned byte order. The
  * input must not exceed a few thousand bytes.
@@ -24,5 +22,5 @@ export function shownKey(key: Uint8Array): string {
   if (key.length > SHOWN_BYTES_MAX) return `${shownKey(key.subarray(0, SHOWN_BYTES_MAX))}...`;
   const text = new TextDecoder().decode(key);
   const isPrintable = !/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\ufffd]/u.test(text);
-  return isPrintable ? `'${text}'` : `the bytes ${toHex(key)}`;
+  return isPrintable ? `'${text}'` : `the bytes ${key.toHex()}`;
 }

@@ -1,4 +1,4 @@
-import { concatBytes, equalBytes, keyAfter, prefixEnd, toHex } from "../../core/base/bytes.ts";
+import { concatBytes, equalBytes, keyAfter, prefixEnd } from "../../core/base/bytes.ts";
 import { SLOT_KEYS_MAX } from "../../core/base/limits.ts";
 import { NAMESPACES, REGISTRY } from "../../tools/kube/objects/names.ts";
 import {
@@ -182,8 +182,8 @@ export class Api {
       while (path !== null) {
         const { items, next }: Listing<"items"> = await this.#json(path);
         const entries: FolderItem[] = items.map((item) => entryOf(bytesIn(item, "key"), prefix));
-        const distinct = new Map(entries.map((entry) => [toHex(entry.key), entry]));
-        if (listed !== undefined) distinct.delete(toHex(listed));
+        const distinct = new Map(entries.map((entry) => [entry.key.toHex(), entry]));
+        if (listed !== undefined) distinct.delete(listed.toHex());
         yield [...distinct.values()];
         const last: FolderItem | undefined = entries.at(-1);
         listed = last?.key ?? listed;
@@ -311,9 +311,9 @@ export class Api {
 
   /** No transaction spans shards, so this compares the folder with its preview just before it deletes. */
   async #deleteSharded(prefix: Uint8Array, preview: Folder): Promise<void> {
-    const shown = new Map(preview.keys.map(({ key, revision }) => [toHex(key), revision]));
+    const shown = new Map(preview.keys.map(({ key, revision }) => [key.toHex(), revision]));
     const { keys } = await this.folder(prefix);
-    if (keys.some(({ key, revision }) => shown.get(toHex(key)) !== revision))
+    if (keys.some(({ key, revision }) => shown.get(key.toHex()) !== revision))
       throw new ApiError({ ...refusal("the folder has changed").problem, code: "condition_failed" });
     await this.#json(pathOf("/v1/kv", { prefix, confirm: keys.length }), { method: "DELETE" });
   }
@@ -494,7 +494,7 @@ function pathOf(
 }
 
 function inPath(name: Uint8Array): string {
-  return toHex(name).replace(/../g, "%$&");
+  return name.toHex().replace(/../g, "%$&");
 }
 
 function restorePath({ scope, ...wish }: Restore, seen: string | undefined): string {

@@ -1,4 +1,4 @@
-import { concatBytes, equalBytes, toHex } from "../../core/base/bytes.ts";
+import { concatBytes, equalBytes } from "../../core/base/bytes.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
@@ -10,7 +10,7 @@ const UNREADABLE = new RegExp(
   "gu",
 );
 const LATIN1 = Array.from({ length: 256 }, (_, byte) => String.fromCharCode(byte));
-const HEX = LATIN1.map((_, byte) => `\\x${toHex(Uint8Array.of(byte))}`);
+const HEX = LATIN1.map((_, byte) => `\\x${Uint8Array.of(byte).toHex()}`);
 const ESCAPES = LATIN1.map((character, byte) =>
   /[ -~]/.test(character) ? character.replace("\\", "\\\\") : HEX[byte],
 );

@@ -1,4 +1,4 @@
-import { compareBytes, toHex } from "../../core/base/bytes.ts";
+import { compareBytes } from "../../core/base/bytes.ts";
 import type { PastKey } from "./listings.ts";
 
 /** A lazily fetched list, with one request per page. A page may be empty. */
@@ -27,7 +27,7 @@ export async function* merged(first: Pages<PastKey>, second: Pages<PastKey>): Pa
     const [horizon] = sides.flatMap(({ rows }) => rows.slice(-1).map(({ key }) => key)).sort(compareBytes);
     const isDue = ({ key }: PastKey): boolean => horizon !== undefined && compareBytes(key, horizon) <= 0;
     const due = new Map(
-      sides.toReversed().flatMap(({ rows }) => rows.filter(isDue).map((row) => [toHex(row.key), row])),
+      sides.toReversed().flatMap(({ rows }) => rows.filter(isDue).map((row) => [row.key.toHex(), row])),
     );
     for (const side of sides) side.rows = side.rows.filter((row) => !isDue(row));
     yield [...due.values()].sort((left, right) => compareBytes(left.key, right.key));

@@ -5,7 +5,6 @@ import type { ReadLevel, ReadOptions, RequestOptions } from "../../client/option
 import { type Account, NO_MEMORY, type Reservation } from "../../core/admission/account.ts";
 import { CLIENT_BYTES } from "../../core/admission/gateway-memory.ts";
 import { BOUNDS, type Bounds } from "../../core/base/bounds.ts";
-import { toHex } from "../../core/base/bytes.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import type { Clock, Crypto, Timers } from "../../core/base/seams.ts";
 import type { KeyAccess } from "../../core/kv/access/key-access.ts";
@@ -290,7 +289,7 @@ function sendChunks(reply: FastifyReply, body: Readable): FastifyReply {
 /** Cluster metadata headers, added to every response once they are known. */
 export function clusterHeaders({ clusterId, leader }: Client): Readonly<Record<string, string>> {
   return {
-    ...(clusterId.length === 0 ? {} : { "Kvd-Cluster": toHex(clusterId) }),
+    ...(clusterId.length === 0 ? {} : { "Kvd-Cluster": clusterId.toHex() }),
     ...(leader === undefined ? {} : { "Kvd-Leader": leader }),
   };
 }

@@ -9,7 +9,6 @@ import {
 } from "fastify";
 import type { Client } from "../../client/client.ts";
 import { type Intake, LISTEN_BACKLOG } from "../../core/admission/intake.ts";
-import { toHex } from "../../core/base/bytes.ts";
 import type { MetricEntry } from "../../core/base/metrics.ts";
 import type { Address, Clock, Crypto, Random, Timers } from "../../core/base/seams.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
@@ -106,7 +105,7 @@ export class HttpServer {
       return503OnClosing: false,
       rewriteUrl: ({ url }) => protectedUrl(url ?? "/"),
       routerOptions: { maxParamLength: PATH_CHARACTERS_MAX },
-      genReqId: () => toHex(services.random.bytes(8)),
+      genReqId: () => services.random.bytes(8).toHex(),
       clientErrorHandler: (error, socket) => {
         if (
           options.tls === undefined &&

@@ -1,5 +1,4 @@
 import type { WatchEvent } from "../../client/replies.ts";
-import { toHex } from "../../core/base/bytes.ts";
 import { hasCode } from "../../core/base/errors.ts";
 import type { Acquired, Cleared, Listed, Swap, Swapped } from "../oracles/api-answers.ts";
 import { asRefusal } from "../workload/retries.ts";
@@ -249,7 +248,7 @@ export class HttpClient implements Api {
   async #write<Body>(request: HttpRequest): Promise<Response<Body>> {
     const { random, trace } = this.#caller;
     if (!random.isLucky(KEYED_CHANCE)) return this.#send(request);
-    const keyed = { ...request, headers: { "idempotency-key": toHex(random.bytes(8)) } };
+    const keyed = { ...request, headers: { "idempotency-key": random.bytes(8).toHex() } };
     for (let attempt = 1; ; attempt++) {
       try {
         const response = await this.#send<Body>(keyed, true);

@@ -1,4 +1,3 @@
-import { getOrSet } from "../maps.ts";
 import type { Answer } from "./chi-world.ts";
 import type { Content, Question } from "./script.ts";
 
@@ -20,7 +19,7 @@ export class Ledger {
 
   /** Returns the possible contents of the key if the answer contradicts them, and undefined otherwise. */
   onAnswer(question: Question, answer: Answer): readonly Content[] | undefined {
-    const entry = getOrSet(this.#entries, question.key, () => ({ known: ABSENT, open: [] }));
+    const entry = this.#entries.getOrInsertComputed(question.key, () => ({ known: ABSENT, open: [] }));
     if (question.kind === "get") return this.#onSeen(entry, answer);
     const made: Content = question.kind === "delete" ? ABSENT : { kind: "value", value: question.value };
     if (answer.kind !== "error") entry.known = made;

@@ -1,7 +1,6 @@
 import { present } from "../../core/base/assert.ts";
 import type { Ballot, Slot } from "../../core/base/ids.ts";
 import type { Value } from "../../core/paxos/value.ts";
-import { getOrSet } from "../maps.ts";
 import { describeGraph } from "./object-graph.ts";
 
 /** An event in a member's history. The explorer retains it across crashes, even if the member loses it. */
@@ -29,7 +28,7 @@ export class FactTable {
   readonly #setIds = new Map<string, number>();
 
   idOf(fact: Fact): number {
-    return getOrSet(this.#ids, describeGraph(fact), () => this.#facts.push(fact) - 1);
+    return this.#ids.getOrInsertComputed(describeGraph(fact), () => this.#facts.push(fact) - 1);
   }
 
   fact(id: number): Fact {
@@ -40,7 +39,7 @@ export class FactTable {
   setOf(ids: Iterable<number>): number {
     const ascending = [...ids].sort((left, right) => left - right);
     const add = () => this.#sets.push(ascending.map((id) => this.fact(id))) - 1;
-    return getOrSet(this.#setIds, ascending.join(","), add);
+    return this.#setIds.getOrInsertComputed(ascending.join(","), add);
   }
 
   set(id: number): readonly Fact[] {

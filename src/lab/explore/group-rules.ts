@@ -1,7 +1,6 @@
 import { type Ballot, formatBallot, type NodeId, nodeId, nodeOf, type Slot } from "../../core/base/ids.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { equalValues, type Value } from "../../core/paxos/value.ts";
-import { getOrSet } from "../maps.ts";
 import { GoverningHistory } from "../oracles/protocol/governing-history.ts";
 import { demandRule } from "./broken-rule.ts";
 import type { Fact } from "./fact.ts";
@@ -167,7 +166,7 @@ function checkDigests(facts: Facts): void {
   const digests = new Map<Slot, number>();
   for (const fact of facts.flat()) {
     if (fact.kind !== "digest") continue;
-    const first = getOrSet(digests, fact.watermark, () => fact.digest);
+    const first = digests.getOrInsertComputed(fact.watermark, () => fact.digest);
     demandRule(first === fact.digest, "I2", () => `two digests at watermark ${fact.watermark}`);
   }
 }

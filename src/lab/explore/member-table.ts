@@ -1,6 +1,5 @@
 import { assert, present } from "../../core/base/assert.ts";
 import { type NodeId, nodeId, type Slot, slot } from "../../core/base/ids.ts";
-import { getOrSet } from "../maps.ts";
 import { type BrokenRule, brokenRuleOf } from "./broken-rule.ts";
 import { digest128 } from "./digest.ts";
 import { MemberRun, type SearchContext } from "./member-run.ts";
@@ -107,21 +106,24 @@ export class MemberTable {
 
   /** The transitions caused by the messages in `outbox` in this state. */
   arrivals(id: number, outbox: number): readonly Move[] {
-    return getOrSet(this.state(id).arrivals, outbox, () => {
+    return this.state(id).arrivals.getOrInsertComputed(outbox, () => {
       const events = this.outbox(outbox).map((message): MemberEvent => ({ kind: "deliver", message }));
       return this.#movesOf(id, events);
     });
   }
 
   read(id: number, least: Slot): readonly Move[] {
-    return getOrSet(this.state(id).reads, least, () => this.#movesOf(id, [{ kind: "read", least }]));
+    return this.state(id).reads.getOrInsertComputed(least, () =>
+      this.#movesOf(id, [{ kind: "read", least }]),
+    );
   }
 
   /** Returns the memoized outcome of an event. */
   outcome(id: number, event: MemberEvent): Outcome {
     const { deliveries, outcomes } = this.state(id);
-    if (event.kind === "deliver") return getOrSet(deliveries, event.message, () => this.#run(id, event));
-    return getOrSet(outcomes, JSON.stringify(event), () => this.#run(id, event));
+    if (event.kind === "deliver")
+      return deliveries.getOrInsertComputed(event.message, () => this.#run(id, event));
+    return outcomes.getOrInsertComputed(JSON.stringify(event), () => this.#run(id, event));
   }
 
   /** A run of the member in this state. `note` gets a line for each later event. */
@@ -227,7 +229,7 @@ export class MemberTable {
     }
     return byReceiver.map((ids) => {
       const key = ids.join(",");
-      return getOrSet(this.#outboxIds, key, () => this.#outboxes.push(ids) - 1);
+      return this.#outboxIds.getOrInsertComputed(key, () => this.#outboxes.push(ids) - 1);
     });
   }
 

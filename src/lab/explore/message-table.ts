@@ -1,7 +1,6 @@
 import { present } from "../../core/base/assert.ts";
 import type { NodeId } from "../../core/base/ids.ts";
 import type { Message } from "../../core/paxos/messages.ts";
-import { getOrSet } from "../maps.ts";
 import { describeGraph } from "./object-graph.ts";
 
 /** One message. Once sent, it may arrive any number of times, at any time, or never. */
@@ -23,7 +22,7 @@ export class MessageTable {
   }
 
   idOf(from: NodeId, to: NodeId, message: Message): number {
-    return getOrSet(this.#ids, `${from}>${to} ${describeGraph(message)}`, () => {
+    return this.#ids.getOrInsertComputed(`${from}>${to} ${describeGraph(message)}`, () => {
       const id = this.#all.length;
       this.#all.push({ id, from, to, message: this.#copy(message) as Message });
       return id;
@@ -44,6 +43,6 @@ export class MessageTable {
     if (original instanceof Uint8Array) return original.slice();
     const copy = () =>
       Object.fromEntries(Object.entries(original).map(([name, value]) => [name, this.#copy(value)]));
-    return "bytes" in original ? getOrSet(this.#copies, describeGraph(original), copy) : copy();
+    return "bytes" in original ? this.#copies.getOrInsertComputed(describeGraph(original), copy) : copy();
   }
 }

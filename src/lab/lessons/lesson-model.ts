@@ -1,4 +1,3 @@
-import { getOrSet } from "../maps.ts";
 import type { ModelScenario } from "../model/model.ts";
 import { type LessonEvent, perform, processOf, timerEvents } from "./events.ts";
 import type { Lesson, Process } from "./lesson.ts";
@@ -72,7 +71,7 @@ class StepTable {
 
   /** Returns the same object for equal states. */
   stateOf(name: string, instance: Process): ProcessState {
-    return getOrSet(this.#states, JSON.stringify([name, instance]), () => ({
+    return this.#states.getOrInsertComputed(JSON.stringify([name, instance]), () => ({
       number: this.#states.size,
       name,
       instance,
@@ -82,7 +81,7 @@ class StepTable {
   }
 
   step({ name, instance, steps }: ProcessState, event: LessonEvent): KnownStep {
-    return getOrSet(steps, event, () => {
+    return steps.getOrInsertComputed(event, () => {
       const copy = Object.assign(Object.create(Object.getPrototypeOf(instance)) as Process, instance);
       const sent = perform(copy, event).reduce((bits, arrival) => bits | this.#bitOf(arrival), 0n);
       return { next: this.stateOf(name, copy), sent };
@@ -98,6 +97,6 @@ class StepTable {
 
   #bitOf(arrival: LessonEvent): bigint {
     const make = () => ({ bit: 1n << BigInt(this.#messages.size), arrival });
-    return getOrSet(this.#messages, JSON.stringify(arrival), make).bit;
+    return this.#messages.getOrInsertComputed(JSON.stringify(arrival), make).bit;
   }
 }

@@ -1,4 +1,4 @@
-import { equalBytes, toHex } from "../../core/base/bytes.ts";
+import { equalBytes } from "../../core/base/bytes.ts";
 import type { ErrorCode, Failure } from "../../core/base/errors.ts";
 import { type Slot, slot } from "../../core/base/ids.ts";
 import { TXN_KEYS_MAX } from "../../core/base/limits.ts";
@@ -8,7 +8,6 @@ import { keyText } from "../../core/kv/key-text.ts";
 import { encodeOperation } from "../../core/wire/commands/operation-codec.ts";
 import type { Reply } from "../../core/wire/reply-messages.ts";
 import { SHORTENED_STEP_KEYS_MIN } from "../../node/runtime/writes/deletes.ts";
-import { getOrSet } from "../maps.ts";
 import { Compactions } from "./compaction.ts";
 import { equalData } from "./equal-data.ts";
 import type { MetaHistory, Execution as ModelExecution } from "./reference/model.ts";
@@ -176,15 +175,15 @@ export class Changes {
   }
 
   #useOf({ client, sequence }: Id): Use {
-    return getOrSet(this.#uses, `${keyText(client)}:${sequence}`, () => {
-      const name = `request ${sequence} of client ${toHex(client.subarray(0, 4))}`;
+    return this.#uses.getOrInsertComputed(`${keyText(client)}:${sequence}`, () => {
+      const name = `request ${sequence} of client ${client.subarray(0, 4).toHex()}`;
       return { name, senders: new Map(), executions: [] };
     });
   }
 
   #senderOf(id: Id, principal: string): Sender {
     const make = (): Sender => ({ payloads: [], answeredFrom: undefined, deniedWith: undefined });
-    return getOrSet(this.#useOf(id).senders, principal, make);
+    return this.#useOf(id).senders.getOrInsertComputed(principal, make);
   }
 }
 

@@ -1,4 +1,3 @@
-import { getOrSet } from "../maps.ts";
 import type { Execution } from "./reference/model.ts";
 
 /** Records the on-disk state that the model leaves unspecified, to check that all members agree on it. */
@@ -9,7 +8,7 @@ export class ComparisonCache {
 
   /** Returns false if another state has a different hash for this request. */
   isHashOf(execution: Execution, payloadHash: string | number): boolean {
-    return getOrSet(this.#payloadHashes, execution, () => payloadHash) === payloadHash;
+    return this.#payloadHashes.getOrInsertComputed(execution, () => payloadHash) === payloadHash;
   }
 
   /**
@@ -26,6 +25,6 @@ export class ComparisonCache {
       squares += slot * slot;
     }
     const text = `${count} ${sum} ${squares}`;
-    return getOrSet(this.#kept, watermark, () => text) === text;
+    return this.#kept.getOrInsertComputed(watermark, () => text) === text;
   }
 }

@@ -1,7 +1,6 @@
 import type { Address, Crypto } from "../../core/base/seams.ts";
 import type { LinkId, TransportFactory, TransportService } from "../../core/transport/service.ts";
 import { MESSAGE_TYPE } from "../../core/wire/payload.ts";
-import { getOrSet } from "../maps.ts";
 import { addressText } from "../world/simulated-network.ts";
 import { watchedTransport } from "../world/watched-transport.ts";
 import { demand } from "./violation.ts";
@@ -160,7 +159,7 @@ export class Deliveries {
 
   #wayOf(from: string, to: string): Way {
     const make = (): Way => ({ sent: new Map(), delivered: new Map(), bare: new Set() });
-    return getOrSet(this.#ways, `${from}>${to}`, make);
+    return this.#ways.getOrInsertComputed(`${from}>${to}`, make);
   }
 
   #keyOf(payload: Uint8Array): number {

@@ -1,5 +1,4 @@
 import { unreachable } from "../../core/base/assert.ts";
-import { toHex } from "../../core/base/bytes.ts";
 import { RESULT_BYTES_MAX } from "../../core/base/limits.ts";
 import { keyText } from "../../core/kv/key-text.ts";
 import type { ExecutedRecord } from "../../core/kv/slot-effects.ts";
@@ -100,7 +99,7 @@ function checkTable(
       "I24 the exactly-once table forgets nothing too early",
       () =>
         `${name} at ${watermark} has dropped slot ${slot}, ` +
-        `with request ${missed?.command.identity.sequence} of ${toHex(missed?.command.identity.client ?? new Uint8Array(0)).slice(0, 8)}`,
+        `with request ${missed?.command.identity.sequence} of ${(missed?.command.identity.client ?? new Uint8Array(0)).toHex().slice(0, 8)}`,
     );
   }
   demand(

@@ -11,7 +11,6 @@ import type { TransportFactory } from "../../core/transport/service.ts";
 import type { NodeKeys } from "../../node/runtime/base/node-keys.ts";
 import type { Step } from "../../node/runtime/base/step.ts";
 import { fixedMembership } from "../../node/runtime/groups/groups.ts";
-import { getOrSet } from "../maps.ts";
 import { Deliveries } from "../oracles/deliveries.ts";
 import { SlotOracle } from "../oracles/protocol/slot-oracle.ts";
 import { demand } from "../oracles/violation.ts";
@@ -180,7 +179,7 @@ export class ShardedCluster {
       const hash = state.isLost ? undefined : state.hashes.at(state.applied)?.hash;
       if (hash === undefined) continue;
       const place = `group ${id} at slot ${state.applied}`;
-      const first = getOrSet(this.#stateHashes, place, () => hash);
+      const first = this.#stateHashes.getOrInsertComputed(place, () => hash);
       demand(first === hash, "I18 equal slots, equal states", () => `${name} differs in ${place}`);
     }
   }

@@ -1,4 +1,4 @@
-import { equalBytes, toHex } from "../../core/base/bytes.ts";
+import { equalBytes } from "../../core/base/bytes.ts";
 import type { Failure } from "../../core/base/errors.ts";
 import { type GroupId, ROOT_GROUP, type Slot, slot as slotAt } from "../../core/base/ids.ts";
 import { SLOT_KEYS_MAX } from "../../core/base/limits.ts";
@@ -20,7 +20,6 @@ import { writeRefusal } from "../../core/kv/shards/write-refusal.ts";
 import type { ChosenEntry } from "../../core/paxos/effects.ts";
 import { equalValues, type Value } from "../../core/paxos/value.ts";
 import { decodeBatch } from "../../core/wire/commands/command-codec.ts";
-import { getOrSet } from "../maps.ts";
 import { Changes, type Execution } from "../oracles/changes.ts";
 import { equalData } from "../oracles/equal-data.ts";
 import { demand } from "../oracles/violation.ts";
@@ -91,11 +90,11 @@ export class Ledger {
   }
 
   replicaOf(group: GroupId): LoneReplica {
-    return getOrSet(this.#replicas, group, () => new LoneReplica(group, this.#options.crypto));
+    return this.#replicas.getOrInsertComputed(group, () => new LoneReplica(group, this.#options.crypto));
   }
 
   logOf(group: GroupId): GroupLog {
-    return getOrSet(this.#logs, group, () => new GroupLog());
+    return this.#logs.getOrInsertComputed(group, () => new GroupLog());
   }
 
   onChosen(group: GroupId, { slot, value }: ChosenEntry): void {
@@ -318,5 +317,5 @@ export class Ledger {
 }
 
 function idOf({ client, sequence }: Pick<RequestIdentity, "client" | "sequence">): string {
-  return `${toHex(client)}.${sequence}`;
+  return `${client.toHex()}.${sequence}`;
 }

@@ -1,5 +1,4 @@
 import type { Slot } from "../../core/base/ids.ts";
-import { getOrSet } from "../maps.ts";
 import { SLEW_MAX } from "../oracles/cluster-time.ts";
 import { demand } from "../oracles/violation.ts";
 import { LEASE_TTL_MS, TTL_MS } from "../workload/drawn-change.ts";
@@ -130,7 +129,7 @@ async function awaitConvergence(world: SwarmWorld): Promise<void> {
     if (state === undefined) continue;
     const text = stateText(state);
     demand(
-      getOrSet(texts, state.watermark, () => text) === text,
+      texts.getOrInsertComputed(state.watermark, () => text) === text,
       "I3 equal states on disk",
       () => `${name} has a different state at watermark ${state.watermark}`,
     );

@@ -1,7 +1,6 @@
 import { append } from "../../core/base/lists.ts";
 import type { EventLine, JsonObject, StepLine } from "../../node/recorder/trace-line.ts";
 import type { Cause } from "../debugger/execution.ts";
-import { getOrSet } from "../maps.ts";
 import { fieldText, items, part, texts } from "../report/record-fields.ts";
 import type { Departure, NameOf, ViewEntry } from "./entries.ts";
 import { type Faults, isFault, statusAfter } from "./faults.ts";
@@ -233,7 +232,7 @@ export class Causes {
   }
 
   #memory(who: string): Memory {
-    return getOrSet(this.#memories, who, () => ({ requests: new Map(), votes: new Map() }));
+    return this.#memories.getOrInsertComputed(who, () => ({ requests: new Map(), votes: new Map() }));
   }
 }
 

@@ -1,5 +1,5 @@
 import { appendFileSync } from "node:fs";
-import { fromHex, toHex } from "../../core/base/bytes.ts";
+import { fromHex } from "../../core/base/bytes.ts";
 
 const LINE = /^([0-9a-f]{8}) ([0-9a-f]{64})$/;
 
@@ -9,7 +9,7 @@ const LINE = /^([0-9a-f]{8}) ([0-9a-f]{64})$/;
  */
 export function keyLogger(path: string): (receiver: number, secret: Uint8Array) => void {
   return (receiver, secret) => {
-    appendFileSync(path, `${receiver.toString(16).padStart(8, "0")} ${toHex(secret)}\n`, { mode: 0o600 });
+    appendFileSync(path, `${receiver.toString(16).padStart(8, "0")} ${secret.toHex()}\n`, { mode: 0o600 });
   };
 }
 

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { fromHex, toHex } from "../../core/base/bytes.ts";
+import { fromHex } from "../../core/base/bytes.ts";
 import { VERIFIER_BYTES } from "../../core/base/limits.ts";
 import { ROLES } from "../../core/kv/access/principal.ts";
 import type { Log } from "../runtime/base/log.ts";
@@ -61,7 +61,7 @@ export function principalsFile(directory: string, log: Log): PrincipalsFile {
 /** Serializes the local copy of the principals. */
 function formatPrincipals(principals: CopiedPrincipals): string {
   const rows = [...principals].map(([id, { role, prefix, verifier, serial }]) => {
-    return { id, role, prefix: toHex(prefix), verifier: toHex(verifier), serial };
+    return { id, role, prefix: prefix.toHex(), verifier: verifier.toHex(), serial };
   });
   return `${JSON.stringify({ format: FORMAT, principals: rows })}\n`;
 }

@@ -1,4 +1,3 @@
-import { toHex } from "../../core/base/bytes.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
 import type { MetricEntry, Metrics } from "../../core/base/metrics.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
@@ -311,7 +310,7 @@ function contactWriter(
     write(directory, {
       name,
       endpoint: formatEndpoint(local),
-      clusterId: toHex(storage.identity.clusterId),
+      clusterId: storage.identity.clusterId.toHex(),
       address: formatEndpoint(isEverywhere ? address : local),
       others: members.filter((one) => one.name !== name).map((one) => formatEndpoint(one.address)),
     });
@@ -324,7 +323,7 @@ function tellStart(log: Log, { name: node }: Member, local: Address): void {
 
 /** The identity with which the gateway authenticates to its node. Only the gateway and its children get the key. */
 function newLocalPrincipal(random: Random): LocalPrincipal & { readonly key: string } {
-  const token = newToken(`http-${toHex(random.bytes(8))}`);
+  const token = newToken(`http-${random.bytes(8).toHex()}`);
   return { id: token.id, verifier: verifierOf(token), key: formatToken(token) };
 }
 

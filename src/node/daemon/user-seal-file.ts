@@ -1,5 +1,4 @@
 import { join } from "node:path";
-import { toHex } from "../../core/base/bytes.ts";
 import type { UserSealFile } from "../runtime/base/node-deps.ts";
 import { readIfPresent, replaceFile } from "../storage/directory/text-files.ts";
 import { USER_SEAL_FILE } from "../storage/format/schema.ts";
@@ -14,7 +13,7 @@ export function userSealFile(directory: string): UserSealFile {
     },
     write(admin) {
       try {
-        return void replaceFile(directory, USER_SEAL_FILE, `${toHex(admin)}\n`);
+        return void replaceFile(directory, USER_SEAL_FILE, `${admin.toHex()}\n`);
       } catch (error) {
         return `this node cannot write to its data directory: ${(error as Error).message}`;
       }

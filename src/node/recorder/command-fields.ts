@@ -1,4 +1,3 @@
-import { toHex } from "../../core/base/bytes.ts";
 import type { Crypto } from "../../core/base/seams.ts";
 import { type Command, declarationOf } from "../../core/kv/command.ts";
 import { decodeBatch } from "../../core/wire/commands/command-codec.ts";
@@ -18,7 +17,7 @@ export function printableKey(key: Uint8Array): string {
 
 /** A key identifier that is the same on every node of a cluster. */
 export function hashedKey(key: Uint8Array, clusterId: Uint8Array, crypto: Pick<Crypto, "hmac">): string {
-  return `#${toHex(crypto.hmac(clusterId, key).subarray(0, HASH_BYTES))}`;
+  return `#${crypto.hmac(clusterId, key).subarray(0, HASH_BYTES).toHex()}`;
 }
 
 /** The request ids of some commands, and the keys that they access. A range counts as its first key. */
@@ -30,7 +29,9 @@ export function commandFields(commands: readonly Command[], nameOf = printableKe
     for (const { start } of access) if (keys.size < KEYS_MAX) keys.add(nameOf(start));
   }
   return {
-    requests: commands.map(({ identity }) => `${toHex(identity.client.subarray(0, 4))}-${identity.sequence}`),
+    requests: commands.map(
+      ({ identity }) => `${identity.client.subarray(0, 4).toHex()}-${identity.sequence}`,
+    ),
     keys: [...keys],
   };
 }

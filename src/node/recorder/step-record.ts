@@ -69,7 +69,7 @@ function bytesOf(bytes: Uint8Array, crypto: Pick<Crypto, "crc32">): JsonObject {
   const { length } = bytes;
   const crc32 = crypto.crc32(bytes).toString(16).padStart(8, "0");
   if (length > BYTES_RECORDED_MAX) return { length, crc32 };
-  return { length, crc32, base64: Buffer.from(bytes).toString("base64") };
+  return { length, crc32, base64: bytes.toBase64() };
 }
 
 function listOf(list: readonly unknown[], options: StepRecorderOptions): Json {

@@ -1,6 +1,6 @@
 import { stringify } from "yaml";
 import { z } from "zod";
-import { concatBytes, EMPTY_BYTES, equalBytes, fromHex, toHex } from "../../core/base/bytes.ts";
+import { concatBytes, EMPTY_BYTES, equalBytes, fromHex } from "../../core/base/bytes.ts";
 import { nodeId } from "../../core/base/ids.ts";
 import type { Crypto } from "../../core/base/seams.ts";
 import { formatEndpoint, parseEndpoint } from "../../core/base/text/endpoint-text.ts";
@@ -78,7 +78,7 @@ function refuseTwins(members: readonly (NamedEndpoint & { readonly id: number })
   const seen = new Set<string>();
   for (const member of members) {
     const words = [`name ${member.name}`, `id ${member.id}`, `endpoint ${formatEndpoint(member)}`];
-    if (member.key !== undefined) words.push(`key ${toHex(member.key)}`);
+    if (member.key !== undefined) words.push(`key ${member.key.toHex()}`);
     for (const word of words) {
       if (seen.has(word)) throw new Error(`two members have the ${word}`);
       seen.add(word);
@@ -93,8 +93,8 @@ export function formatClusterFile(plan: ClusterPlan): string {
     "# it is not read again after that.\n";
   const body = {
     format: FORMAT,
-    cluster_id: toHex(plan.clusterId),
-    seed: toHex(plan.seed),
+    cluster_id: plan.clusterId.toHex(),
+    seed: plan.seed.toHex(),
     members: plan.genesis.members.map(({ id, name, address }) => ({
       id: Number(id),
       name,

@@ -1,6 +1,6 @@
 import { stringify } from "yaml";
 import { z } from "zod";
-import { equalBytes, fromHex, toHex } from "../../core/base/bytes.ts";
+import { equalBytes, fromHex } from "../../core/base/bytes.ts";
 import { type NodeId, nodeId } from "../../core/base/ids.ts";
 import type { Crypto } from "../../core/base/seams.ts";
 import { formatEndpoint } from "../../core/base/text/endpoint-text.ts";
@@ -62,15 +62,15 @@ export function formatNodeFile(plan: NodePlan, crypto: Crypto): string {
   const { clusterId, genesis, joined, node, keys, tls, inherited } = plan;
   const body: Body = {
     format: formatOf(plan),
-    cluster_id: toHex(clusterId),
+    cluster_id: clusterId.toHex(),
     node: Number(node),
-    genesis: toHex(encodeMembership(genesis)),
-    ...(joined && { membership: toHex(encodeMembership(joined)) }),
+    genesis: encodeMembership(genesis).toHex(),
+    ...(joined && { membership: encodeMembership(joined).toHex() }),
     ...(keys && { keys: keysBody(keys) }),
     ...(tls !== undefined && { tls }),
     ...(inherited && { inherited }),
   };
-  return headOf(plan) + stringify({ ...body, check: toHex(checkOf(body, crypto)) }, { lineWidth: 0 });
+  return headOf(plan) + stringify({ ...body, check: checkOf(body, crypto).toHex() }, { lineWidth: 0 });
 }
 
 function formatOf({ keys, tls, inherited }: Partial<Record<"keys" | "tls" | "inherited", unknown>>): number {

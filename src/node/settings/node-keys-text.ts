@@ -1,6 +1,6 @@
 import { stringify } from "yaml";
 import { z } from "zod";
-import { fromHex, toHex } from "../../core/base/bytes.ts";
+import { fromHex } from "../../core/base/bytes.ts";
 import { NODE_ID_MAX, nodeId } from "../../core/base/ids.ts";
 import { KEY_BYTES } from "../../core/base/seams.ts";
 import { parseYaml } from "../../system/files/yaml-file.ts";
@@ -49,11 +49,11 @@ export function keysBody({
   memberKeys,
 }: NodeKeys): z.infer<typeof KEYS_SCHEMA> {
   return {
-    private_keys: pairs.map(({ privateKey }) => toHex(privateKey)),
-    cluster_keys: clusterKeys.map(toHex),
-    ...(firstAdmin && { founder: { id: firstAdmin.id, verifier: toHex(firstAdmin.verifier) } }),
+    private_keys: pairs.map(({ privateKey }) => privateKey.toHex()),
+    cluster_keys: clusterKeys.map((bytes) => bytes.toHex()),
+    ...(firstAdmin && { founder: { id: firstAdmin.id, verifier: firstAdmin.verifier.toHex() } }),
     ...(memberKeys && {
-      member_keys: [...memberKeys].map(([id, publicKey]) => ({ id: Number(id), key: toHex(publicKey) })),
+      member_keys: [...memberKeys].map(([id, publicKey]) => ({ id: Number(id), key: publicKey.toHex() })),
     }),
   };
 }

@@ -83,7 +83,7 @@ function jsonValue(field: MessageField, value: unknown): unknown {
   if (field.kind === "message") return toJson(field.type, value as Fields);
   if (field.kind === "number" || field.kind === "bigint") return field.is32Bits ? value : String(value);
   if (!(value instanceof Uint8Array)) return value;
-  return Buffer.from(value.buffer, value.byteOffset, value.length).toString("base64");
+  return value.toBase64();
 }
 
 /** Like `decode`, for the result of `parseExactly`. Both spellings of a name are accepted, and unknown names are ignored, as in etcd. */

@@ -1,4 +1,4 @@
-import { equalBytes, toHex } from "../../core/base/bytes.ts";
+import { equalBytes } from "../../core/base/bytes.ts";
 import { type Aead, type Cipher, KEY_BYTES, NONCE_BYTES, TAG_BYTES } from "../../core/base/seams.ts";
 
 /** One full block plus a partial block. */
@@ -20,7 +20,7 @@ export function passesSelfTest(cipher: Cipher, create: (key: Uint8Array) => Aead
     const aead = create(counting(KEY_BYTES));
     aead.seal(nonce, header, text, sealed);
     const opened = aead.open(nonce, header, sealed.slice());
-    if (toHex(sealed) !== KNOWN_ANSWERS[cipher] || !opened || !equalBytes(opened, text)) return false;
+    if (sealed.toHex() !== KNOWN_ANSWERS[cipher] || !opened || !equalBytes(opened, text)) return false;
     if (aead.open(nonce, flipped(header, 0), sealed.slice()) !== undefined) return false;
     const edges = [0, TEXT_BYTES - 1, TEXT_BYTES, sealed.length - 1];
     return edges.every((at) => aead.open(nonce, header, flipped(sealed, at)) === undefined);

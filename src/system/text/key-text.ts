@@ -80,5 +80,5 @@ export function printable(text: string): string {
 /** `{name: text}` for valid UTF-8, otherwise `{name_b64: base64}`. */
 export function jsonBytes(name: string, bytes: Uint8Array): Readonly<Record<string, string>> {
   const text = utf8Text(bytes);
-  return text === undefined ? { [`${name}_b64`]: Buffer.from(bytes).toString("base64") } : { [name]: text };
+  return text === undefined ? { [`${name}_b64`]: bytes.toBase64() } : { [name]: text };
 }

@@ -1,6 +1,5 @@
 import type { Client } from "../../client/client.ts";
 import { openClient } from "../../client/open.ts";
-import { toHex } from "../../core/base/bytes.ts";
 import { KvdError } from "../../core/base/errors.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../system/io/system-random.ts";
@@ -42,7 +41,7 @@ export interface ChaosReport {
 export class Chaos {
   readonly #cluster: DevCluster;
   readonly #options: ChaosOptions;
-  readonly #prefix = `kvd-chaos/${toHex(new SystemRandom().bytes(6))}/`;
+  readonly #prefix = `kvd-chaos/${new SystemRandom().bytes(6).toHex()}/`;
   readonly #counters = Array.from({ length: COUNTERS }, (_, index) => new Counter(`${this.#prefix}${index}`));
   readonly #counts = { faults: 0, writes: 0, reads: 0 };
   #draws = 0;

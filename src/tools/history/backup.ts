@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import type { RecordSource } from "../../client/options.ts";
 import { nextRevisionOf, type WatchPosition } from "../../client/watches/watch-position.ts";
 import { watchedInterval } from "../../client/watches/watches.ts";
-import { EMPTY_BYTES, toHex } from "../../core/base/bytes.ts";
+import { EMPTY_BYTES } from "../../core/base/bytes.ts";
 import type { Job } from "../../core/base/job.ts";
 import { shareLineage } from "../../core/base/lineage.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
@@ -129,7 +129,7 @@ export class DirectoryBackup {
     const revision = await client.revisions({ ...selectionOf(keys), signal });
     const next = nextRevisionOf(this.marks, watchedInterval({ prefix }).start);
     if (typeof revision === "number" && next > revision + 1) return "foreign";
-    if (this.#clusterId === toHex(client.clusterId)) return "own";
+    if (this.#clusterId === client.clusterId.toHex()) return "own";
     return shareLineage(Buffer.from(this.#clusterId, "hex"), client.clusterId) ? "restored" : "foreign";
   }
 
@@ -143,7 +143,7 @@ export class DirectoryBackup {
 
   /** The keys without a lease at a point in time, by default the latest. */
   async stateAt(cluster: Keys, atMs: number | undefined): Promise<OldState> {
-    const clusterId = toHex(cluster.client.clusterId);
+    const clusterId = cluster.client.clusterId.toHex();
     const plan = await planRestore(this.#directory, { atMs, clusterId }, cluster);
     const reading = await this.#reading(cluster, [plan.full, ...plan.changes]);
     const interval = watchedInterval({ prefix: cluster.root });

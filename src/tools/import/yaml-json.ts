@@ -198,8 +198,7 @@ class Converter {
 function jsonOfScalar(scalar: Scalar, isInJson: boolean): string {
   const { value } = scalar;
   if (value === null || (typeof value === "boolean" && isInJson)) return `${value}`;
-  if (value instanceof Uint8Array)
-    return JSON.stringify({ value_b64: Buffer.from(value).toString("base64") });
+  if (value instanceof Uint8Array) return JSON.stringify({ value_b64: value.toBase64() });
   const text = textOf(scalar);
   return typeof value === "number" && JSON_NUMBER.test(text) ? text : JSON.stringify(text);
 }

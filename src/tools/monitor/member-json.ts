@@ -1,4 +1,3 @@
-import { toHex } from "../../core/base/bytes.ts";
 import { metricOf } from "../../core/base/metrics.ts";
 import { countOf, quantileMs } from "../../core/base/time-buckets.ts";
 import { diskUseOf } from "../../core/wire/disk-metrics.ts";
@@ -40,7 +39,7 @@ export function jsonMember({
     answered: true,
     ...copying,
     id: node.id,
-    cluster_id: toHex(node.clusterId),
+    cluster_id: node.clusterId.toHex(),
     role: node.role,
     serving: node.serving,
     ballot: node.ballot,

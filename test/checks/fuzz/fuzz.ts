@@ -1,4 +1,3 @@
-import { toHex } from "../../../src/core/base/bytes.ts";
 import { mutated, seeded } from "../../framework/fixtures/hostile-bytes.ts";
 import type { Target } from "./targets.ts";
 
@@ -31,7 +30,7 @@ export function fuzz(
       if (target.run(input)) counts[0]++;
     } catch (error) {
       const what = error instanceof Error ? error.stack : String(error);
-      return { taken, failure: `${target.name}, seed ${seed}, input ${index}: ${toHex(input)}\n${what}` };
+      return { taken, failure: `${target.name}, seed ${seed}, input ${index}: ${input.toHex()}\n${what}` };
     }
   }
   return { taken, failure: undefined };

@@ -3,7 +3,6 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { present } from "../../../src/core/base/assert.ts";
-import { toHex } from "../../../src/core/base/bytes.ts";
 import { startCluster } from "../../framework/clusters/test-cluster.ts";
 import { keyProbes } from "./key-probes.ts";
 import { succeed, testOverlap } from "./overlap-table.ts";
@@ -30,7 +29,7 @@ testOverlap(t, cluster, isConnected, [
       rmSync(join(cluster.dir, "n4"), { recursive: true });
     },
     isDone: async () =>
-      toHex(present(keysAt("n4").pairs[0], "a key pair").publicKey) ===
-      toHex(present(await keyOfMember("n4"), "a member")),
+      present(keysAt("n4").pairs[0], "a key pair").publicKey.toHex() ===
+      present(await keyOfMember("n4"), "a member").toHex(),
   },
 ]);

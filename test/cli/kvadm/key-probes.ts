@@ -1,7 +1,6 @@
 import { join } from "node:path";
 import { earlierPlanIn } from "../../../src/cli/shared/settings/new-node.ts";
 import { present } from "../../../src/core/base/assert.ts";
-import { toHex } from "../../../src/core/base/bytes.ts";
 import { readNodeKeys } from "../../../src/node/settings/directory-security.ts";
 import type { TestCluster } from "../../framework/clusters/test-cluster.ts";
 
@@ -9,12 +8,13 @@ import type { TestCluster } from "../../framework/clusters/test-cluster.ts";
 export async function keyProbes(cluster: TestCluster) {
   const client = await cluster.client({ timeoutMs: 60_000 });
   const keysAt = (name: string) => readNodeKeys(join(cluster.dir, name, "keys"));
-  const clusterKeys = () => ["n1", "n2", "n3"].map((name) => keysAt(name).clusterKeys.map(toHex));
+  const clusterKeys = () =>
+    ["n1", "n2", "n3"].map((name) => keysAt(name).clusterKeys.map((bytes) => bytes.toHex()));
   const members = async () => (await client.operator.members()).membership.members;
   const keyOfMember = async (name: string) => (await members()).find((one) => one.name === name)?.key;
   const hasNodeFile = async () =>
-    toHex(present(earlierPlanIn(join(cluster.dir, "n4.node"))?.keys?.pairs[0], "a key pair").publicKey) ===
-    toHex(present(await keyOfMember("n4"), "a member"));
+    present(earlierPlanIn(join(cluster.dir, "n4.node"))?.keys?.pairs[0], "a key pair").publicKey.toHex() ===
+    present(await keyOfMember("n4"), "a member").toHex();
 
   async function isConnected(): Promise<boolean> {
     const keys = clusterKeys();

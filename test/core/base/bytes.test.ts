@@ -7,7 +7,6 @@ import {
   equalBytes,
   fromHex,
   prefixEnd,
-  toHex,
 } from "../../../src/core/base/bytes.ts";
 import { fc } from "../../framework/fast-check.ts";
 
@@ -28,7 +27,7 @@ t.test("bytes compare as unsigned values, and a prefix sorts first", async (t) =
 t.test("the order of bytes agrees with that of their hexadecimal text", async () => {
   await fc.assert(
     fc.property(closeBytes, closeBytes, (left, right) => {
-      const [leftText, rightText] = [toHex(left), toHex(right)];
+      const [leftText, rightText] = [left.toHex(), right.toHex()];
       const expected = leftText < rightText ? -1 : leftText > rightText ? 1 : 0;
       return Math.sign(compareBytes(left, right)) === expected;
     }),
@@ -70,7 +69,7 @@ t.test("a copy never shares memory with its source", async (t) => {
 });
 
 t.test("hexadecimal encoding round-trips", async () => {
-  await fc.assert(fc.property(anyBytes, (value) => equalBytes(fromHex(toHex(value)) ?? bytes(99), value)));
+  await fc.assert(fc.property(anyBytes, (value) => equalBytes(fromHex(value.toHex()) ?? bytes(99), value)));
 });
 
 t.test("text that is not hexadecimal does not decode", async (t) => {

@@ -1,4 +1,3 @@
-import { toHex } from "../../../src/core/base/bytes.ts";
 import { type Random, TAG_BYTES } from "../../../src/core/base/seams.ts";
 import type { Credentials, Keyring } from "../../../src/core/transport/handshake/keyring.ts";
 import {
@@ -42,7 +41,7 @@ function packet(protection: Protection, receiver: number, number: number): strin
   const buffer = new Uint8Array(PACKET_OFFSET.payload + 2 + TAG_BYTES);
   writeHeader(buffer, { type: PACKET_TYPE.data, receiver, number });
   buffer[PACKET_OFFSET.payload + 1] = 4;
-  return toHex(protection.seal(buffer, PACKET_OFFSET.payload + 2));
+  return protection.seal(buffer, PACKET_OFFSET.payload + 2).toHex();
 }
 
 function exchange(credentials: Credentials, knowsChaCha: boolean) {
@@ -61,8 +60,8 @@ function exchange(credentials: Credentials, knowsChaCha: boolean) {
   answer.protection.onAcknowledged(0);
   answer.protection.tick(KEY_LIFETIME.ms);
   return {
-    hello: toHex(opening.hello),
-    reply: toHex(reply.datagram),
+    hello: opening.hello.toHex(),
+    reply: reply.datagram.toHex(),
     "first packet of the initiator": first,
     "second packet of the initiator, under its next keys": packet(
       answer.protection,
@@ -79,12 +78,12 @@ export function protocolVectors(): string {
     "read me":
       "made by scripts/make-vectors.mjs; docs/internals/PROTOCOL.md, Datagrams, says what stands where",
     keys: {
-      "initiator, private": toHex(INITIATOR.privateKey),
-      "responder, private": toHex(RESPONDER.privateKey),
-      "initiator, ephemeral": toHex(EPHEMERALS.initiator),
-      "responder, ephemeral": toHex(EPHEMERALS.responder),
-      cluster: toHex(CLUSTER_KEY),
-      "principal vector": toHex(SECRET),
+      "initiator, private": INITIATOR.privateKey.toHex(),
+      "responder, private": RESPONDER.privateKey.toHex(),
+      "initiator, ephemeral": EPHEMERALS.initiator.toHex(),
+      "responder, ephemeral": EPHEMERALS.responder.toHex(),
+      cluster: CLUSTER_KEY.toHex(),
+      "principal vector": SECRET.toHex(),
     },
     "between members": exchange({ kind: "node", key: RESPONDER.publicKey }, false),
     "by the principal vector": exchange(PRINCIPAL, false),

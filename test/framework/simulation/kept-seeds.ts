@@ -1,4 +1,3 @@
-import { getOrSet } from "../../../src/lab/maps.ts";
 import { drawShardPlan } from "../../../src/lab/shards/plan.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { drawPlan, FULL_RUN, type SwarmPlan } from "../../../src/lab/world/swarm-plan.ts";
@@ -111,7 +110,7 @@ function* candidatesFor(kept: KeptSeed): Generator<number> {
 export async function reachCase(kept: KeptSeed, log: (line: string) => void) {
   let runs = 0;
   for (const seed of candidatesFor(kept)) {
-    const result = await getOrSet(RESULTS, `${kept.run} ${seed}`, () => RUNS[kept.run](seed));
+    const result = await RESULTS.getOrInsertComputed(`${kept.run} ${seed}`, () => RUNS[kept.run](seed));
     const missed = kept.reaches.filter((name) => !result.counts.has(name));
     if (result.failure !== undefined || missed.length === 0) return { ...result, seed };
     log(`seed ${seed} does not reach ${missed.join(" or ")}`);

@@ -3,7 +3,6 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import t from "tap";
 import type { Client } from "../../../src/client/client.ts";
-import { toHex } from "../../../src/core/base/bytes.ts";
 import { Api, type Watched, type Write } from "../../../src/gateway/console/api.ts";
 import { escaped, unescaped } from "../../../src/gateway/console/bytes-text.ts";
 import { prefixesOf, rangesOf } from "../../../src/gateway/console/key-ranges.ts";
@@ -51,7 +50,7 @@ t.test("the tree and a search cover all readable ranges, and list each folder on
   withSharedCluster(async (cluster, client) => {
     const keys = ["a/x/1", "a/x/deep/1", "a/y/1", "a/z/1", "b/1", "c1", "c12"];
     await client.putAll(keys.map((key) => [key, ""] as const));
-    const hex = (text: string) => toHex(unescaped(text));
+    const hex = (text: string) => unescaped(text).toHex();
     const readable = [
       { startHex: hex("a/x/"), endHex: hex("a/x0") },
       { startHex: hex("a/x/deep/"), endHex: hex("a/x/deep0") },

@@ -1,4 +1,3 @@
-import { toHex } from "../../../src/core/base/bytes.ts";
 import type { Failure } from "../../../src/core/base/errors.ts";
 import type { Command } from "../../../src/core/kv/command.ts";
 import { decodeReply, decodeRequest } from "../../../src/core/wire/client-codec.ts";
@@ -114,5 +113,5 @@ export class OverloadOracle {
 }
 
 function idOf({ identity }: Command): string {
-  return `${toHex(identity.client)}:${identity.sequence}`;
+  return `${identity.client.toHex()}:${identity.sequence}`;
 }

@@ -1,5 +1,4 @@
 import t from "tap";
-import { toHex } from "../../../src/core/base/bytes.ts";
 import { formatClusterFile, parseClusterFile, planCluster } from "../../../src/node/settings/cluster-file.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 
@@ -22,7 +21,7 @@ t.test("different seeds and different members give different clusters", async (t
     planCluster(MEMBERS.toReversed(), seed(1), crypto),
     planCluster(MEMBERS.slice(1), seed(1), crypto),
   ];
-  t.equal(new Set(plans.map((plan) => toHex(plan.clusterId))).size, 4);
+  t.equal(new Set(plans.map((plan) => plan.clusterId.toHex())).size, 4);
 });
 
 t.test("a file that was changed by hand is refused", async (t) => {

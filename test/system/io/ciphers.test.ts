@@ -1,5 +1,5 @@
 import t from "tap";
-import { fromHex, toHex } from "../../../src/core/base/bytes.ts";
+import { fromHex } from "../../../src/core/base/bytes.ts";
 import { CIPHERS } from "../../../src/core/base/seams.ts";
 import { NodeAead } from "../../../src/system/io/ciphers.ts";
 import { USES_BEFORE_SODIUM } from "../../../src/system/io/sodium.ts";
@@ -25,9 +25,9 @@ t.test("a busy process changes to libsodium, which gives Node's bytes and opens 
   for (const length of lengths) {
     const text = Uint8Array.from({ length }, (_, index) => index * 7);
     const packet = sealed(own, text);
-    if (toHex(packet) !== toHex(sealed(reference, text))) t.fail(`${length} bytes are sealed differently`);
+    if (packet.toHex() !== sealed(reference, text).toHex()) t.fail(`${length} bytes are sealed differently`);
     const opened = own.open(NONCE, HEADER, packet);
-    if (opened === undefined || toHex(opened) !== toHex(text)) t.fail(`${length} bytes do not open`);
+    if (opened === undefined || opened.toHex() !== text.toHex()) t.fail(`${length} bytes do not open`);
     isInPlace = opened?.buffer === packet.buffer;
   }
   t.ok(isInPlace, "sodium-native is installed, and loads on this system");

@@ -1,5 +1,5 @@
 import t from "tap";
-import { fromHex, toHex } from "../../../src/core/base/bytes.ts";
+import { fromHex } from "../../../src/core/base/bytes.ts";
 import { sodiumIfBusy, USES_BEFORE_SODIUM } from "../../../src/system/io/sodium.ts";
 import { publicKeyOf, sharedSecret } from "../../../src/system/io/x25519.ts";
 
@@ -11,8 +11,8 @@ const SECRET = "4a5d9d5ba4ce2de1728e3bf480350f25e07e21c947d19e3376f09b3c1e161742
 
 t.test("Node and libsodium give the keys of the RFC, and refuse points of low order", async (t) => {
   for (let round = 0; round < USES_BEFORE_SODIUM / 2; round++) {
-    t.equal(toHex(publicKeyOf(PRIVATE)), PUBLIC);
-    t.equal(toHex(sharedSecret(PRIVATE, REMOTE) as Uint8Array), SECRET);
+    t.equal(publicKeyOf(PRIVATE).toHex(), PUBLIC);
+    t.equal((sharedSecret(PRIVATE, REMOTE) as Uint8Array).toHex(), SECRET);
     for (const low of [0, 1]) t.equal(sharedSecret(PRIVATE, new Uint8Array(32).with(0, low)), undefined);
   }
   t.ok(sodiumIfBusy(), "the later rounds had libsodium");

@@ -1,6 +1,5 @@
 import { Readable } from "node:stream";
 import type { Client } from "../../../src/client/client.ts";
-import { toHex } from "../../../src/core/base/bytes.ts";
 import { AuditTrail } from "../../../src/core/kv/audit/trail.ts";
 import { keyText } from "../../../src/core/kv/key-text.ts";
 import { etcdLeaseId, leaseIdsOf } from "../../../src/core/kv/lease-id.ts";
@@ -43,7 +42,7 @@ export function changeBoth(client: Client, model: Model, random: SeededRandom): 
 }
 
 export async function changeKey(client: Client, model: Model, random: SeededRandom): Promise<void> {
-  const [key, hours, value] = [`k${random.below(4)}`, random.between(1, 9), toHex(random.bytes(4))];
+  const [key, hours, value] = [`k${random.below(4)}`, random.between(1, 9), random.bytes(4).toHex()];
   const kind = random.pick(["delete", "touch", "touch", "permanent", "expiring", "leased"]);
   if (kind === "touch" && model.keys[key]?.lease === 0n) {
     await client.touch(key, hours * HOUR_MS);
@@ -81,7 +80,7 @@ export async function changePrincipal(
 ): Promise<void> {
   const [id, verifier] = [`p${random.below(3)}`, random.bytes(32)];
   const isNew = principals[id] === undefined;
-  principals[id] = toHex(verifier);
+  principals[id] = verifier.toHex();
   if (isNew) await client.createPrincipal(id, { role: "read-only", verifier });
   else if (random.isLucky(0.5)) await client.rotatePrincipal(id, { verifier });
   else await client.revokePrincipal(id).then(() => delete principals[id]);
@@ -118,7 +117,7 @@ export async function contentOf(source: SnapshotSource) {
       if (row.table === "leases" && row.lease)
         model.leaseHours[row.lease.wideLeaseId ?? row.id] = hours(row.lease.expiresMs);
       if (row.table === "principals" && row.principal && row.id !== "#revision")
-        model.principals[row.id] = toHex(row.principal.verifier);
+        model.principals[row.id] = row.principal.verifier.toHex();
       if (row.table === "audit" && row.body) audit.push({ id: row.id, body: row.body });
     }
   }

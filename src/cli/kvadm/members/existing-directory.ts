@@ -1,7 +1,7 @@
 // What `member join` checks in a directory that already holds a node. A supervisor runs the command before each start, so it
 // has to succeed unless there is evidence against the node.
 
-import { equalBytes, toHex } from "../../../core/base/bytes.ts";
+import { equalBytes } from "../../../core/base/bytes.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import type { Membership } from "../../../core/paxos/membership/membership.ts";
@@ -48,7 +48,7 @@ export async function compareWithCluster(
   if (view === undefined) return;
   // After a restore, old disks that return could otherwise form a second cluster at the same endpoints.
   if (!equalBytes(identity.clusterId, view.clusterId)) {
-    const [own, theirs] = [identity, view].map(({ clusterId }) => toHex(clusterId).slice(0, 16));
+    const [own, theirs] = [identity, view].map(({ clusterId }) => clusterId.toHex().slice(0, 16));
     throw foreign(
       `${directory.path} holds a node of the cluster ${own}, but the cluster at the endpoints is ${theirs}`,
     );

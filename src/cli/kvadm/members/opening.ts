@@ -5,7 +5,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Client } from "../../../client/client.ts";
-import { toHex } from "../../../core/base/bytes.ts";
 import { keyTagOf } from "../../../core/kv/access/certified.ts";
 import type { Member } from "../../../core/paxos/membership/membership.ts";
 import type { MembersView } from "../../../core/wire/member-messages.ts";
@@ -37,7 +36,7 @@ interface Opening {
 /** Completes the admin directory, and gives the node a certificate and its new address. */
 export async function openToNetwork(run: Run, client: Client, opening: Opening): Promise<void> {
   const { view, from, to, directory } = opening;
-  if ((initialMembersIn(directory)?.cluster_id ?? toHex(view.clusterId)) !== toHex(view.clusterId))
+  if ((initialMembersIn(directory)?.cluster_id ?? view.clusterId.toHex()) !== view.clusterId.toHex())
     throw differs(
       `'${directory}' has the keys of another cluster: move it elsewhere, or specify another with --out`,
     );

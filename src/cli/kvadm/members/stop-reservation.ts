@@ -9,7 +9,6 @@
 
 import { randomInt } from "node:crypto";
 import type { Client } from "../../../client/client.ts";
-import { toHex } from "../../../core/base/bytes.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
 import { RESERVATION_KEY, RESERVATION_LEASES } from "../../../core/kv/stop-reservation.ts";
@@ -107,5 +106,5 @@ export async function reserve(
 function processOf({ status }: PolledMember): string {
   return status === undefined
     ? "down"
-    : `${toHex(status.clusterId.subarray(0, 4))}.${status.id}.${status.startCount}`;
+    : `${status.clusterId.subarray(0, 4).toHex()}.${status.id}.${status.startCount}`;
 }

@@ -1,4 +1,3 @@
-import { toHex } from "../../../core/base/bytes.ts";
 import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import type { Scope } from "../../../core/kv/shards/shard.ts";
 import { memberOf } from "../../../core/paxos/membership/membership-step.ts";
@@ -19,7 +18,7 @@ export function recoveryFields(recovery: Recovery): Readonly<Record<string, unkn
   const { survivors, membership } = plan;
   const { base, chosen, end, stop, beyond, chosenBeyond, doubtful } = path;
   return {
-    cluster_id: toHex(survivors[0]?.log.identity.clusterId ?? new Uint8Array(0)),
+    cluster_id: (survivors[0]?.log.identity.clusterId ?? new Uint8Array(0)).toHex(),
     directories: survivors.map(({ path, name, log: { identity, recovered }, faults }) => ({
       path,
       node: name,
@@ -59,7 +58,7 @@ export function recoveryLines(recovery: Recovery): readonly TitledLine[] {
   const { base, chosen, end } = path;
   const { watermark, machine } = base.initialState.mark;
   return [
-    ["cluster", toHex(survivors[0]?.log.identity.clusterId ?? new Uint8Array(0))],
+    ["cluster", (survivors[0]?.log.identity.clusterId ?? new Uint8Array(0)).toHex()],
     ...membership.members.map((member): TitledLine => {
       const { name, address, role } = member;
       const where = isAmong(survivors, member) ? "directory provided" : "no directory provided";

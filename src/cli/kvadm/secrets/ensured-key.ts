@@ -1,4 +1,3 @@
-import { toHex } from "../../../core/base/bytes.ts";
 import type { OwnRights } from "../../../core/kv/access/access-change.ts";
 import { keyTagOf } from "../../../core/kv/access/certified.ts";
 import { prefixGrant } from "../../../core/kv/access/grants.ts";
@@ -107,6 +106,6 @@ export function rightsText({
   grants = [],
 }: Pick<PrincipalItem, "role" | "prefix" | "grants">): string {
   const all = takesPrefix(role) ? [prefixGrant(accessOfRole(role), prefix), ...grants] : grants;
-  const texts = all.map(({ access, start, end }) => `${access} ${toHex(start)} ${end && toHex(end)}`);
+  const texts = all.map(({ access, start, end }) => `${access} ${start.toHex()} ${end?.toHex()}`);
   return [role, ...new Set(texts.sort())].join();
 }

@@ -1,7 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import { toHex } from "../../../core/base/bytes.ts";
 import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
 import type { NamedEndpoint } from "../../../node/settings/cluster-file.ts";
 import { isForExisting, type NodePlan, plannedMember } from "../../../node/settings/node-file.ts";
@@ -31,9 +30,9 @@ export function initialMembersOf({
   const members = joined.members.map(({ name, address, key }) => ({
     node: name,
     endpoint: formatEndpoint(address),
-    key: key && toHex(key),
+    key: key?.toHex(),
   }));
-  return { cluster_id: toHex(clusterId), members };
+  return { cluster_id: clusterId.toHex(), members };
 }
 
 /** Undefined if the directory has no record of it. Before 0.8.0, only the node files recorded it. */
@@ -70,7 +69,9 @@ export function refuseOtherInitialMembers(
 ): void {
   const isThere = (one: NamedEndpoint): boolean => {
     const found = members.find(({ node }) => node === one.name);
-    return found?.endpoint === formatEndpoint(one) && (one.key === undefined || found.key === toHex(one.key));
+    return (
+      found?.endpoint === formatEndpoint(one) && (one.key === undefined || found.key === one.key.toHex())
+    );
   };
   if (wanted.length === members.length && wanted.every(isThere)) return;
   const told = members.map(({ node, endpoint }) => `${node}=${endpoint}`).join(" ");

@@ -119,7 +119,7 @@ export function inputOf(change: KeyChange & Pick<Change, "endsRevision">): Comma
     KVD_REVISION: `${change.revision}`,
     KVD_ENDS_REVISION: change.endsRevision ? "1" : "0",
     KVD_KEY: key === undefined || key.includes("\0") ? undefined : key,
-    KVD_KEY_B64: Buffer.from(change.key).toString("base64"),
+    KVD_KEY_B64: change.key.toBase64(),
     ...(change.kind === "put" ? putVariables(change) : { KVD_VERSION: undefined, KVD_LEASE: undefined }),
   };
   return { variables, stdin: change.kind === "put" ? change.record.value : undefined };

@@ -1,7 +1,6 @@
 import type { Client } from "../../../client/client.ts";
 import type { KeysOptions, RecordSource } from "../../../client/options.ts";
 import { watchedInterval } from "../../../client/watches/watches.ts";
-import { toHex } from "../../../core/base/bytes.ts";
 import { restorePointMsOf } from "../../../tools/backup/restore/restore-plan.ts";
 import { isOtherCluster, withoutCountedLease } from "../../../tools/backup/run/other-cluster.ts";
 import type { Run } from "../../shared/program/command.ts";
@@ -25,7 +24,7 @@ export async function withBackupRecords<Result>(
     restoredBackup(run, {
       ...backup,
       job,
-      clusterId: toHex(client.clusterId),
+      clusterId: client.clusterId.toHex(),
       interval: watchedInterval(keys),
     }),
   );

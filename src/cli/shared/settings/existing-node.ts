@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { equalBytes, toHex } from "../../../core/base/bytes.ts";
+import { equalBytes } from "../../../core/base/bytes.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { DataDirectoryError } from "../../../node/storage/directory/data-directory-error.ts";
 import { checkDataDirectory } from "../../../node/storage/directory/directory-contents.ts";
@@ -23,6 +23,6 @@ export async function ownLog({ directory, name, identity }: NewNode): ReturnType
   const found = log.identity;
   const isSame = found.node === identity.node && equalBytes(found.clusterId, identity.clusterId);
   if (isSame) return log;
-  const message = `${directory} holds a node other than ${name} of cluster ${toHex(identity.clusterId).slice(0, 16)}: specify the right directory, or a new one`;
+  const message = `${directory} holds a node other than ${name} of cluster ${identity.clusterId.toHex().slice(0, 16)}: specify the right directory, or a new one`;
   throw new ProgramError(message, { reason: "unsafe", code: "foreign" });
 }

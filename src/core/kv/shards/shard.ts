@@ -1,5 +1,5 @@
 import { present } from "../../base/assert.ts";
-import { equalBytes, fromHex, toHex } from "../../base/bytes.ts";
+import { equalBytes, fromHex } from "../../base/bytes.ts";
 import { PREFIX_BYTES_MAX } from "../../base/limits.ts";
 import type { FieldShapes } from "../../base/shape.ts";
 import { BYTES, checked, struct } from "../../base/shape.ts";
@@ -100,7 +100,7 @@ export const SCOPE_FIELDS: FieldShapes<Scope> = {
       void writer.bytes(
         present(fromHex(shards.toString(16).padStart(SHARD_COUNT / 4, "0")), "a set has 1,024 bits"),
       ),
-    read: (reader) => BigInt(`0x${toHex(SET_BYTES.read(reader))}`),
+    read: (reader) => BigInt(`0x${SET_BYTES.read(reader).toHex()}`),
   },
 };
 

@@ -1,4 +1,3 @@
-import { toHex } from "../../base/bytes.ts";
 import type { KeyPair } from "../../base/seams.ts";
 
 export type { KeyPair } from "../../base/seams.ts";
@@ -48,7 +47,7 @@ export const UNPROVEN: Remote = { kind: "unproven" };
 /** The account to which a peer's resources are charged. All unencrypted links share one account. */
 export function ownerOf(remote: Remote): string {
   if (remote.kind === "unproven") return "";
-  return remote.kind === "principal" ? remote.id : `node ${toHex(remote.key)}`;
+  return remote.kind === "principal" ? remote.id : `node ${remote.key.toHex()}`;
 }
 
 /** Compares in constant time. */

@@ -1,5 +1,5 @@
 import { assert } from "../../base/assert.ts";
-import { EMPTY_BYTES, toHex } from "../../base/bytes.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { type Crypto, KEY_BYTES, type KeyPair, type Random, TAG_BYTES } from "../../base/seams.ts";
 import { formatOfVerifier, verifierOfKey } from "../../base/verifier.ts";
 import { CipherProtection, type KeyLifetime, type LinkSecrets } from "../packets/cipher-protection.ts";
@@ -120,7 +120,7 @@ export interface SealedHello {
 
 /** Identical for duplicates of a hello, regardless of source and cookie. */
 export function fingerprintOf({ datagram }: SealedHello): string {
-  return toHex(datagram.subarray(PROOF_AT, COOKIE_AT));
+  return datagram.subarray(PROOF_AT, COOKIE_AT).toHex();
 }
 
 /** Whether the datagram has the form of an encrypted hello from a principal. */

@@ -5,10 +5,6 @@ import { badRequest } from "./http-error.ts";
 const encoder = new TextEncoder();
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
-export function base64Text(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("base64");
-}
-
 /** Decodes base64 or base64url, padded or not. Throws a 400 that names `where`. */
 export function base64Octets(text: string, where: string): Uint8Array {
   if (!isBase64(text, "lenient")) throw badRequest(`${where} is not valid base64`);
@@ -53,6 +49,6 @@ function hexDigit(unit: number): number {
 /** Formats bytes for a message: as a JSON string, or in hexadecimal if they are not UTF-8. Long ones are truncated. */
 export function showOctets(bytes: Uint8Array): string {
   const text = utf8Text(bytes);
-  const shown = text === undefined ? Buffer.from(bytes).toString("hex") : JSON.stringify(text);
+  const shown = text === undefined ? bytes.toHex() : JSON.stringify(text);
   return shown.length <= 100 ? shown : `${shown.slice(0, 100)}...`;
 }

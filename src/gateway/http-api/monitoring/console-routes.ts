@@ -1,4 +1,4 @@
-import { EMPTY_BYTES, toHex } from "../../../core/base/bytes.ts";
+import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { type Grant, prefixGrant } from "../../../core/kv/access/grants.ts";
 import { isUnrestricted, isWritingRole } from "../../../core/kv/access/principal.ts";
 import type { Rights } from "../../../core/kv/access/rights.ts";
@@ -87,7 +87,7 @@ export function consoleRoutes(
 function rangesOf(rights: Rights | undefined, wanted: "read" | "write"): readonly RangeReport[] {
   return grantsOf(rights)
     .filter(({ access }) => access === wanted || access === "read-write")
-    .map(({ start, end }) => ({ startHex: toHex(start), endHex: end && toHex(end) }));
+    .map(({ start, end }) => ({ startHex: start.toHex(), endHex: end?.toHex() }));
 }
 
 function grantsOf(rights: Rights | undefined): readonly Grant[] {

@@ -1,4 +1,3 @@
-import { toHex } from "../../../core/base/bytes.ts";
 import { type GroupId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import { firstClientExpiry, metricsIn } from "../../../core/base/metrics.ts";
 import {
@@ -330,7 +329,7 @@ export function nodeMetrics(status: NodeStatus): Promise<string> {
   const client = firstClientExpiry(status.measures);
   return exposition([
     scalar("kvd_info", "always 1; the labels identify the node", [
-      [{ node, version, cluster: toHex(clusterId) }, 1],
+      [{ node, version, cluster: clusterId.toHex() }, 1],
     ]),
     ...METRICS.map(({ name, help, value }) => scalar(name, help, value(status))),
     scalar(

@@ -9,7 +9,7 @@ import { KEY, PAST_PARAMETERS, pastOf, READ_PARAMETERS } from "../http/common-pa
 import { notFound } from "../http/http-error.ts";
 import { JSON_MEDIA_TYPE, preferredType } from "../http/json-fields.ts";
 import { checkedKey, intervalField, intervalOptions, itemOf, touchKey } from "../http/keys.ts";
-import { base64Text, showOctets } from "../http/octets.ts";
+import { showOctets } from "../http/octets.ts";
 import { mapped, startingWith } from "../http/pulled.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import { BASE64, COUNT, FLAG, FULL_ITEM, jsonContent, list, object, TEXT } from "../http/schemas.ts";
@@ -101,8 +101,8 @@ function planKeys({ query, headers }: Input): Plan {
       if (isText) return textOf(page, isBase64);
       const keys = page.items.map(({ key }) => key);
       const listed = isBase64
-        ? { keys_b64: keys.map(base64Text) }
-        : { keys: keys.map((key) => utf8Text(key) ?? { key_b64: base64Text(key) }) };
+        ? { keys_b64: keys.map((key) => key.toBase64()) }
+        : { keys: keys.map((key) => utf8Text(key) ?? { key_b64: key.toBase64() }) };
       return json({ ...listed, count: keys.length, more: page.more, revision: page.revision }, page);
     },
   };
@@ -148,7 +148,7 @@ function textOf(page: RangePage, isBase64: boolean): Answer {
 }
 
 function linesOf({ items }: RangePage, isBase64: boolean): Uint8Array {
-  const lines = items.map(({ key }) => `${isBase64 ? base64Text(key) : keyText(key)}\n`);
+  const lines = items.map(({ key }) => `${isBase64 ? key.toBase64() : keyText(key)}\n`);
   return Buffer.from(lines.join(""), "latin1");
 }
 

@@ -12,7 +12,6 @@ import {
 } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
 import { JsonFields } from "../http/json-fields.ts";
-import { base64Text } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
 import { BASE64, COUNT, FLAG, jsonContent, LEASE_ID, list, object, orNull, TEXT } from "../http/schemas.ts";
 
@@ -176,7 +175,7 @@ function planShow({ segments }: Input): Plan {
       const reply = await client.lease(id, read("linearizable"));
       const { lease } = reply;
       if (lease === undefined) throw new HttpError(404, "lease_not_found", `lease ${id} not found`);
-      const keys = lease.keys.map((key) => utf8Text(key) ?? { key_b64: base64Text(key) });
+      const keys = lease.keys.map((key) => utf8Text(key) ?? { key_b64: key.toBase64() });
       return json({ ...leaseFields(lease), keys }, reply);
     },
   };

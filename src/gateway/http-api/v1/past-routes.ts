@@ -17,7 +17,6 @@ import {
   newTtlField,
   refuseEmptyBound,
 } from "../http/keys.ts";
-import { base64Text } from "../http/octets.ts";
 import type { Parameter, Parameters } from "../http/parameters.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
 import { COUNT, FLAG, ITEM, jsonContent, list, object, octets, orNull, TEXT } from "../http/schemas.ts";
@@ -207,7 +206,7 @@ function planDiff(input: Input): Plan {
       const ends = { from: formatRevisions(diff.from ?? 0), to: formatRevisions(diff.to) };
       const last = page.at(-1);
       const next =
-        more && last !== undefined ? nextLink(query, { ...ends, after_b64: base64Text(last.key) }) : null;
+        more && last !== undefined ? nextLink(query, { ...ends, after_b64: last.key.toBase64() }) : null;
       const differences = page.map((found) => differenceFields(found, keysOnly));
       return plainJson({ ...ends, differences, count: page.length, more, next });
     },

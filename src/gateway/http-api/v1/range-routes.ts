@@ -10,7 +10,6 @@ import { JSON_MEDIA_TYPE, preferredType } from "../http/json-fields.ts";
 import { jsonLine } from "../http/json-pieces.ts";
 import { intervalField, intervalOptions, listedItem } from "../http/keys.ts";
 import { LINES_TYPE, lineStream, linesSchema } from "../http/line-stream.ts";
-import { base64Text } from "../http/octets.ts";
 import type { Parameter } from "../http/parameters.ts";
 import { startingWith } from "../http/pulled.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
@@ -193,7 +192,7 @@ function nextLink({ query, now }: Input, { items, more, pins }: RangePage): stri
   if (at !== undefined) parameters.set("at", at.toISOString());
   if (pins !== undefined)
     parameters.set(typeof pins === "number" ? "revision" : "pins", formatRevisions(pins));
-  parameters.set("after_b64", base64Text(last.key));
+  parameters.set("after_b64", last.key.toBase64());
   return `/v1/kv?${parameters}`;
 }
 

@@ -1,4 +1,3 @@
-import { getOrSet } from "../../maps.ts";
 import type { Operation, RangeRead } from "./history.ts";
 import { ABSENT, type KeyState, step } from "./key-state.ts";
 import { type Call, checkObject, type ObjectSpec, type ObjectVerdict } from "./object-checker.ts";
@@ -44,7 +43,7 @@ function groupSpec(): ObjectSpec<GroupState, GroupOperation> {
     initial: new Map(),
     step: (state, operation) =>
       isRange(operation) ? stepRange(state, operation) : stepKey(state, operation.key, operation),
-    textOf: (state) => getOrSet(texts, state, () => textOf(state)),
+    textOf: (state) => texts.getOrInsertComputed(state, () => textOf(state)),
   };
 }
 

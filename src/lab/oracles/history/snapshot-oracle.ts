@@ -1,4 +1,3 @@
-import { getOrSet } from "../../maps.ts";
 import { demand } from "../violation.ts";
 import type { History, Operation, SeenRecord } from "./history.ts";
 
@@ -46,7 +45,7 @@ export class SnapshotOracle {
       () => `${key} has revision ${record.modRevision} in a store of revision ${revision}`,
     );
     const text = JSON.stringify([key, record.tag, record.version, record.createRevision]);
-    const known = getOrSet(this.#records, record.modRevision, () => text);
+    const known = this.#records.getOrInsertComputed(record.modRevision, () => text);
     demand(
       known === text,
       "one change per revision",

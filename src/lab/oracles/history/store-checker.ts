@@ -2,7 +2,6 @@ import type { Lifetime } from "../../../core/kv/arguments/operation-parts.ts";
 import type { Operation } from "../../../core/kv/command.ts";
 import { keyText } from "../../../core/kv/key-text.ts";
 import { stepsOf } from "../../../core/kv/operations/txn/txn-steps.ts";
-import { getOrSet } from "../../maps.ts";
 import { perform } from "../reference/reference-operations.ts";
 import type { ReferenceOutcome } from "../reference/reference-refusal.ts";
 import { ReferenceStore } from "../reference/reference-store.ts";
@@ -74,7 +73,7 @@ function storeSpec(): ObjectSpec<ReferenceStore, StoreCall> {
   return {
     initial: new ReferenceStore(),
     step,
-    textOf: (store) => getOrSet(texts, store, () => textOf(store)),
+    textOf: (store) => texts.getOrInsertComputed(store, () => textOf(store)),
   };
 }
 

@@ -1,6 +1,5 @@
 import { type Ballot, formatBallot, type NodeId, type Slot, slot } from "../../../core/base/ids.ts";
 import { equalValues, type Value } from "../../../core/paxos/value.ts";
-import { getOrSet } from "../../maps.ts";
 import { demand } from "../violation.ts";
 
 /** A bitmask of members: member 1 is bit 0. */
@@ -117,7 +116,7 @@ export class Acceptances {
   }
 
   #factsOf(at: Slot): SlotFacts {
-    return getOrSet(this.#slots, at, () => ({ proposals: new Map(), chosen: undefined }));
+    return this.#slots.getOrInsertComputed(at, () => ({ proposals: new Map(), chosen: undefined }));
   }
 
   /**

@@ -1,6 +1,5 @@
 import type { Slot } from "../../../core/base/ids.ts";
 import { equalValues, type Value } from "../../../core/paxos/value.ts";
-import { getOrSet } from "../../maps.ts";
 import { demand } from "../violation.ts";
 import type { Learning } from "./slot-oracle.ts";
 
@@ -19,7 +18,7 @@ export class SingleBootstrap {
     for (let at = from; at < watermark; at = (at + 1) as Slot) {
       const entry = read(at);
       if (entry === undefined || entry === "damaged") continue;
-      const known = getOrSet(this.#values, at, () => entry.value);
+      const known = this.#values.getOrInsertComputed(at, () => entry.value);
       demand(
         equalValues(known, entry.value),
         "I45 a cluster is founded once",

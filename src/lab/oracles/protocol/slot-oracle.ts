@@ -5,7 +5,6 @@ import { ChainDigest } from "../../../core/paxos/log/digest.ts";
 import type { LogEntry } from "../../../core/paxos/log/log-reader.ts";
 import { equalValues, type Value } from "../../../core/paxos/value.ts";
 import type { NodeStatus } from "../../../core/wire/status-messages.ts";
-import { getOrSet } from "../../maps.ts";
 import type { DiskRecord } from "../disk-record.ts";
 import { demand } from "../violation.ts";
 import { GoverningHistory, votersOf } from "./governing-history.ts";
@@ -73,7 +72,7 @@ export class SlotOracle {
 
   /** Members that applied the same slots must have the same state, regardless of restarts and snapshots. */
   #onStateHash({ name, applied, stateHash }: NodeStatus): void {
-    const known = getOrSet(this.#stateHashes, applied, () => ({ name, stateHash }));
+    const known = this.#stateHashes.getOrInsertComputed(applied, () => ({ name, stateHash }));
     demand(
       known.stateHash === stateHash,
       "I18 equal slots, equal states",

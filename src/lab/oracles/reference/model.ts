@@ -20,7 +20,6 @@ import {
   type MachineMeta,
   type WallSpan,
 } from "../../../core/kv/state.ts";
-import { getOrSet } from "../../maps.ts";
 import { equalData } from "../equal-data.ts";
 import { demand } from "../violation.ts";
 import { expirePrincipals } from "./reference-access.ts";
@@ -390,7 +389,7 @@ function authorNamed(id: string): Author {
 }
 
 function listOf<Key, Item>(lists: Map<Key, Item[]>, key: Key): Item[] {
-  return getOrSet(lists, key, () => []);
+  return lists.getOrInsertComputed(key, () => []);
 }
 
 function standingAt<Key, Content>(

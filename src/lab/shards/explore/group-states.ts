@@ -8,7 +8,6 @@ import { LINEARIZABLE } from "../../../core/wire/request-messages.ts";
 import { readRefusal } from "../../../node/runtime/reads/shard-reads.ts";
 import type { ReadRequest } from "../../../node/runtime/reads/waiting-reads.ts";
 import { demandRule } from "../../explore/broken-rule.ts";
-import { getOrSet } from "../../maps.ts";
 import { equalData } from "../../oracles/equal-data.ts";
 import { stateText } from "../../swarm/state-text.ts";
 import { LoneReplica } from "../lone-replica.ts";
@@ -49,7 +48,7 @@ export class GroupStates {
   }
 
   apply(state: GroupState, entry: SlotContent): Applied {
-    return getOrSet(state.next, entry, () => this.#compute(state, entry));
+    return state.next.getOrInsertComputed(entry, () => this.#compute(state, entry));
   }
 
   /** One replica has run since the first slot, and another has crashed just before this one. They must agree. */
@@ -82,7 +81,7 @@ export class GroupStates {
       return `${keyText(key)}=${keyText(value)} r${modRevision} v${version}${end?.kind === "ttl" ? ` until ${end.expiresMs}` : ""}`;
     });
     const serves = readRefusal(machine.ownedShards, this.#read) === undefined;
-    return getOrSet(this.#byText, text, () => ({
+    return this.#byText.getOrInsertComputed(text, () => ({
       id: this.#byText.size,
       replica,
       content: keys.join(", "),

@@ -1,4 +1,3 @@
-import { toHex } from "../../../core/base/bytes.ts";
 import { encodeShape } from "../../../core/base/shape.ts";
 import type { Command } from "../../../core/kv/command.ts";
 import type { Move } from "../../../core/kv/shards/map.ts";
@@ -7,7 +6,6 @@ import { MOVE_STEP, type MoveStep } from "../../../core/kv/shards/move-step.ts";
 import { MOVE_PART } from "../../../core/kv/shards/owned-shards.ts";
 import { PageMaker } from "../../../core/kv/shards/page-maker.ts";
 import { encodedCommand } from "../../../node/runtime/writes/encoded-command.ts";
-import { getOrSet } from "../../maps.ts";
 import type { GroupState } from "./group-states.ts";
 
 /** The map as a mover sees it. */
@@ -45,7 +43,7 @@ export class MoverStates {
   /** Returns the mover's next state after a response from a group in the given state. */
   answered(mover: MoverState, group: GroupState): MoverState {
     const { next, stage, answers } = mover;
-    return getOrSet(next, group, () => this.stateOf(stage, [...answers, { group, stage }]));
+    return next.getOrInsertComputed(group, () => this.stateOf(stage, [...answers, { group, stage }]));
   }
 
   stateOf(stage: Stage, answers: readonly Answer[]): MoverState {
@@ -60,7 +58,7 @@ export class MoverStates {
         if (page !== undefined) progress.onPage(page);
       } else if (part !== undefined) {
         progress.onPart(group, part);
-        if (part.move.epoch === stage.move.epoch) heard[group] = toHex(encodeShape(MOVE_PART, part));
+        if (part.move.epoch === stage.move.epoch) heard[group] = encodeShape(MOVE_PART, part).toHex();
       }
     }
     const errand = progress.next(stage);
@@ -70,9 +68,9 @@ export class MoverStates {
       [stage.isSwitched, stage.isCancelled, stage.isTargetLost],
       heard,
       errand.kind,
-      command && toHex(command.payload),
+      command?.payload.toHex(),
     ]);
-    return getOrSet(this.#byText, text, () => ({
+    return this.#byText.getOrInsertComputed(text, () => ({
       id: this.#byText.size,
       stage,
       errand,
@@ -83,6 +81,6 @@ export class MoverStates {
   }
 
   #commandOf(step: MoveStep): Command {
-    return getOrSet(this.#commands, toHex(encodeShape(MOVE_STEP, step)), () => stepCommand(step));
+    return this.#commands.getOrInsertComputed(encodeShape(MOVE_STEP, step).toHex(), () => stepCommand(step));
   }
 }

@@ -1,4 +1,4 @@
-import { EMPTY_BYTES, equalBytes, toHex } from "../../../core/base/bytes.ts";
+import { EMPTY_BYTES, equalBytes } from "../../../core/base/bytes.ts";
 import { type Failure, failure } from "../../../core/base/errors.ts";
 import type { NodeId } from "../../../core/base/ids.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
@@ -123,8 +123,8 @@ export class LinkRights {
     if (known !== undefined) return known;
     const facts =
       "verifier" in holder
-        ? [toHex(holder.verifier), holder.passwordHash, holder.role, toHex(holder.prefix)]
-        : [holder.id, toHex(holder.key ?? this.#keyring?.memberKeys?.get(holder.id) ?? EMPTY_BYTES)];
+        ? [holder.verifier.toHex(), holder.passwordHash, holder.role, holder.prefix.toHex()]
+        : [holder.id, (holder.key ?? this.#keyring?.memberKeys?.get(holder.id) ?? EMPTY_BYTES).toHex()];
     const fingerprint = NO_CREDENTIALS + 1 + readU48(crypto.sha256(textBytes(facts.join())), 0);
     this.#fingerprints.set(holder, fingerprint);
     return fingerprint;

@@ -1,4 +1,4 @@
-import { EMPTY_BYTES, toHex } from "../../../core/base/bytes.ts";
+import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import type { NodeId } from "../../../core/base/ids.ts";
 import type { Member } from "../../../core/paxos/membership/membership.ts";
 import type { NodeBase } from "../replica/context.ts";
@@ -18,8 +18,8 @@ export function backupPrincipalOf(
   { id, incarnation }: Pick<Member, "id" | "incarnation">,
   clusterId: Uint8Array,
 ): string {
-  if (incarnation.length > 0) return `kvd-backup-${toHex(incarnation.subarray(0, DISK_BYTES))}`;
-  return `kvd-backup-${toHex(clusterId).slice(-5)}${id.toString(16).padStart(3, "0")}`;
+  if (incarnation.length > 0) return `kvd-backup-${incarnation.subarray(0, DISK_BYTES).toHex()}`;
+  return `kvd-backup-${clusterId.toHex().slice(-5)}${id.toString(16).padStart(3, "0")}`;
 }
 
 /** Both possible names for each removed member: one from its id, and one from its disk id if known. */

@@ -1,5 +1,5 @@
 import { unreachable } from "../../../core/base/assert.ts";
-import { equalBytes, toHex } from "../../../core/base/bytes.ts";
+import { equalBytes } from "../../../core/base/bytes.ts";
 import {
   CLUSTER_0_2,
   CLUSTER_FLOOR,
@@ -472,7 +472,7 @@ function refused(code: RefusalCode, message: string): PeerRefusal {
 }
 
 function shortId(clusterId: Uint8Array): string {
-  return toHex(clusterId.subarray(0, 4));
+  return clusterId.subarray(0, 4).toHex();
 }
 
 const FINAL_CODES: readonly RefusalCode[] = ["amnesia", "clone", "stale_start", "removed"];

@@ -8,7 +8,7 @@
 //
 // PROTOCOL.md, "Which nodes are trusted", has the argument and the limits.
 
-import { copyBytes, equalBytes, toHex } from "../../../core/base/bytes.ts";
+import { copyBytes, equalBytes } from "../../../core/base/bytes.ts";
 import { NOBODY, type NodeId } from "../../../core/base/ids.ts";
 import { MEMBERS_MAX } from "../../../core/base/limits.ts";
 import type { Address } from "../../../core/base/seams.ts";
@@ -68,7 +68,7 @@ export class PeerTrust {
 
   /** Notes an ignored hello. The sender chooses its id and key, so the number of notes is bounded. */
   onStranger(node: NodeId, key: Uint8Array): void {
-    const hex = toHex(key);
+    const hex = key.toHex();
     const known = this.#strangers.get(hex);
     const fits = known === undefined ? this.#strangers.size < MEMBERS_MAX : known.node === node;
     if (fits && this.#isUnassigned(node))
@@ -83,10 +83,10 @@ export class PeerTrust {
       return `this is the key of ${name} itself; use it on the node that has the alarm, or specify the key of another member`;
     if (this.#pins.has(key)) return undefined;
     if (this.#isInContact()) return `${name} is in contact with its cluster, and no member has this key`;
-    const stranger = this.#strangers.get(toHex(key));
+    const stranger = this.#strangers.get(key.toHex());
     if (stranger === undefined)
       return `no new member with this key has tried to connect to ${name}; check the key, and that its node is running and can reach ${name}`;
-    log("warning", "peer_approved", { node_id: stranger.node, key: toHex(key) });
+    log("warning", "peer_approved", { node_id: stranger.node, key: key.toHex() });
     this.#approved.set(stranger.node, copyBytes(key));
     this.#updatePins();
     return undefined;

@@ -1,4 +1,3 @@
-import { toHex } from "../../../core/base/bytes.ts";
 import { failure } from "../../../core/base/errors.ts";
 import { ROOT_GROUP, type Slot, slot } from "../../../core/base/ids.ts";
 import { KEY_BYTES } from "../../../core/base/seams.ts";
@@ -268,7 +267,7 @@ export class OperatorRequests {
     const refusal = trust.approve(key);
     if (refusal !== undefined) return this.#refuse(origin, refusal);
     // This node has no leader until it trusts the peer.
-    const detail = `approved the peer ${toHex(key)} at ${name}`;
+    const detail = `approved the peer ${key.toHex()} at ${name}`;
     this.#context.auditNotes.add({ ...this.#context.sources.senderAt(origin.link), what: "key", detail });
     replies.answer(origin, { kind: "keys-changed", publicKey: NO_KEY });
   }

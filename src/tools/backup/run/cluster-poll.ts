@@ -1,4 +1,3 @@
-import { toHex } from "../../../core/base/bytes.ts";
 import { failure, KvdError } from "../../../core/base/errors.ts";
 import { metricOf, metricsIn } from "../../../core/base/metrics.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
@@ -50,7 +49,7 @@ export async function pollCluster(context: BackupContext, keep: KeepRule): Promi
   const status = leader?.status;
   if (leader === undefined || status?.measures === undefined)
     throw noLeaderError(members, (why) => new KvdError(failure("no_leader", "not_applied", why)));
-  const clusterId = toHex(status.clusterId);
+  const clusterId = status.clusterId.toHex();
   bindToCluster(writer, clusterId);
   room?.onPoll(members);
   const { principals } = await client.principals({ signal: job.signal });

@@ -1,6 +1,5 @@
 import { setMaxListeners } from "node:events";
 import { present } from "../../../core/base/assert.ts";
-import { toHex } from "../../../core/base/bytes.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { NODE_TIMEOUT_MS, pollMembers } from "../../monitor/poll.ts";
@@ -106,7 +105,7 @@ export class Cycles {
     const { series } = writer.readAll();
     if (series.length > 1 && writer.clusterId === undefined) {
       await client.operator.watermark({ signal: job.signal });
-      writer.clusterId = toHex(client.clusterId);
+      writer.clusterId = client.clusterId.toHex();
       job.onNote(
         `'${writer.path}' has generations of other jobs, which this one never removes; see kvadm backup ls`,
       );

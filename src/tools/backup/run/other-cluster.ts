@@ -1,6 +1,5 @@
 import type { Client } from "../../../client/client.ts";
 import type { Revisions } from "../../../client/options.ts";
-import { toHex } from "../../../core/base/bytes.ts";
 import { hasCode } from "../../../core/base/errors.ts";
 import { shareLineage } from "../../../core/base/lineage.ts";
 import type { RangeItem } from "../../../core/wire/reply-messages.ts";
@@ -21,7 +20,7 @@ export async function isOtherCluster(
   { full, changes }: RestorePlan,
 ): Promise<boolean> {
   const { to, side } = changes.at(-1) ?? full;
-  if (full.cluster_id !== toHex(client.clusterId))
+  if (full.cluster_id !== client.clusterId.toHex())
     return !shareLineage(Buffer.from(full.cluster_id, "hex"), client.clusterId);
   if (typeof now === "number" && typeof to === "number" && now + 1 < to) return true;
   try {

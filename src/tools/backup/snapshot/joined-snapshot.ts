@@ -1,7 +1,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { present } from "../../../core/base/assert.ts";
-import { EMPTY_BYTES, toHex } from "../../../core/base/bytes.ts";
+import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { type GroupId, ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ALL_HOME, groupOf } from "../../../core/kv/shards/map.ts";
@@ -175,7 +175,7 @@ export function shardCommands({ machine }: SnapshotManifest): readonly string[] 
   return map.prefixes.flatMap((sharded) => {
     const groups = targetGroups(sharded);
     const text = showKey(sharded.prefix);
-    const word = /^[\w/][\w@%+,./:-]*$/.test(text) ? text : `-k hex ${toHex(sharded.prefix)}`;
+    const word = /^[\w/][\w@%+,./:-]*$/.test(text) ? text : `-k hex ${sharded.prefix.toHex()}`;
     const size = groups.some((id) => groupOf(map, id)?.members.length === 5) ? " --size 5" : "";
     return groups.length === 0 ? [] : [`kvadm shard create ${word} --groups ${groups.length}${size}`];
   });

@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import type { Client } from "../../../client/client.ts";
-import { toHex } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { metricOf } from "../../../core/base/metrics.ts";
 import { hinted, ProgramError } from "../../../core/base/program-error.ts";
@@ -102,7 +101,7 @@ async function survey(migration: Migration, client: Client, origin: Origin) {
     members.map(({ endpoint }) => client.status(endpointOf(endpoint), limits).catch(orSilent)),
   );
   const statuses = asked.flatMap((status) =>
-    status && toHex(status.clusterId) === origin.clusterId ? status : [],
+    status && status.clusterId.toHex() === origin.clusterId ? status : [],
   );
   return { audit, statuses };
 }

@@ -2,7 +2,6 @@ import { createReadStream } from "node:fs";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { present } from "../../../core/base/assert.ts";
-import { toHex } from "../../../core/base/bytes.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { formatEndpoint } from "../../../core/base/text/endpoint-text.ts";
@@ -132,7 +131,7 @@ async function trialOf(
   for (const [name, text] of files) await WholeFile.save(join(directory, name), Buffer.from(text), "afresh");
   const machine = new Machine(directoryServices(directory, migration.machine.services.owner));
   await machine.writeSettings(machine.settingsWith(settingsBefore, { security: config.security }));
-  const plan = { ...migration.plan, directory, members, cluster_id: toHex(clusterId) };
+  const plan = { ...migration.plan, directory, members, cluster_id: clusterId.toHex() };
   return {
     ...migration,
     plan,

@@ -3,7 +3,6 @@ import { existsSync, rmSync, statSync } from "node:fs";
 import { createServer } from "node:net";
 import { networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
-import { toHex } from "../../../core/base/bytes.ts";
 import { localError, ProgramError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { formatEndpoint, isLoopback } from "../../../core/base/text/endpoint-text.ts";
@@ -258,8 +257,8 @@ async function writeNode(
   await machine.writeSettings(prepared.settings);
   await setAsideBackup(machine.services.backupDirectory);
   return {
-    hash: toHex(store.hash),
-    clusterId: toHex(clusterId),
+    hash: store.hash.toHex(),
+    clusterId: clusterId.toHex(),
     revision: store.keys.revision,
     keys: store.census.keys,
     digest: await digestOf(store.keys.current("hashed")),

@@ -2,7 +2,6 @@ import { join } from "node:path";
 import { stringify } from "yaml";
 import { z } from "zod";
 import { present } from "../../../core/base/assert.ts";
-import { toHex } from "../../../core/base/bytes.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { parseEndpoint } from "../../../core/base/text/endpoint-text.ts";
@@ -109,7 +108,7 @@ export function readNodeFile({ directory, cluster_id }: Plan, { name }: PlannedM
   const path = join(directory, nodeFileName({ name }));
   const text = readPrivateFile(path);
   const node = named(path, () => parseNodeFile(text, new SystemCrypto()));
-  if (toHex(node.clusterId) === cluster_id && plannedMember(node).name === name) return node;
+  if (node.clusterId.toHex() === cluster_id && plannedMember(node).name === name) return node;
   const message = `'${path}' belongs to another node or another plan: copy the entire plan directory again`;
   throw new ProgramError(message, { reason: "unsafe", code: "foreign" });
 }

@@ -2,7 +2,6 @@ import { existsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
 import { present } from "../../../core/base/assert.ts";
-import { toHex } from "../../../core/base/bytes.ts";
 import type { Job } from "../../../core/base/job.ts";
 import { ProgramError, usageError } from "../../../core/base/program-error.ts";
 import { formatEndpoint, isLoopback } from "../../../core/base/text/endpoint-text.ts";
@@ -315,8 +314,8 @@ function filesOf(
   const ids = etcd.members.map(({ ID }) => idText(ID));
   const former = etcd.listedIds.filter((id) => !ids.includes(id));
   const plan = formatPlan({
-    cluster_id: toHex(clusterId),
-    secret: toHex(new SystemRandom().bytes(32)),
+    cluster_id: clusterId.toHex(),
+    secret: new SystemRandom().bytes(32).toHex(),
     etcd_member_ids: ids,
     ...(former.length > 0 && { etcd_former_ids: former }),
     etcd_revision: etcd.revision,

@@ -1,7 +1,6 @@
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import type { Client } from "../../../client/client.ts";
-import { toHex } from "../../../core/base/bytes.ts";
 import { KvdError } from "../../../core/base/errors.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { ticks } from "../../../system/io/system-timers.ts";
@@ -86,7 +85,7 @@ async function untilOpen(
   const endpoint = endpointOf(member.endpoint);
   await untilServing(migration, client);
   const { clusterId } = await client.status(endpoint, { signal });
-  if (toHex(clusterId) !== origin.clusterId)
+  if (clusterId.toHex() !== origin.clusterId)
     throw unsafe("foreign", `a node from another cluster is listening at ${member.endpoint}`);
   const listener = endpointOf(member.settings["etcd.listen"] ?? "");
   await until(

@@ -3,7 +3,6 @@ import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Client } from "../../../client/client.ts";
 import { present } from "../../../core/base/assert.ts";
-import { toHex } from "../../../core/base/bytes.ts";
 import { metricOf } from "../../../core/base/metrics.ts";
 import { hinted, localError, ProgramError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
@@ -422,7 +421,7 @@ async function restore(
         `--initial-advertise-peer-urls=${member.peer_url}`,
         `--initial-cluster=${members.map(({ etcd_name, peer_url }) => `${etcd_name}=${peer_url}`)}`,
         // Members restored from a different file, and those with data from before the migration, then belong to another cluster.
-        `--initial-cluster-token=kvd-${toHex(hash).slice(0, 16)}`,
+        `--initial-cluster-token=kvd-${hash.toHex().slice(0, 16)}`,
       ],
       "check the free disk space",
     ),

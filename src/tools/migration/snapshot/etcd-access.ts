@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import { toHex } from "../../../core/base/bytes.ts";
 import { isKeyless } from "../../../core/base/verifier.ts";
 import type { StoredPrincipal } from "../../../core/kv/access/principals.ts";
 import type { AuditEntry } from "../../../core/kv/audit/entry.ts";
@@ -45,7 +44,7 @@ export function accessDigest({ auth, keyed }: Pick<EtcdAccess, "auth" | "keyed">
   const users = auth.users.map(({ name, passwordHash, roles }) => [name, passwordHash, roles]);
   const roles = auth.roles.map(({ name, permissions }) => [
     name,
-    permissions.map(({ permType, key, rangeEnd }) => [permType, toHex(key), toHex(rangeEnd)]),
+    permissions.map(({ permType, key, rangeEnd }) => [permType, key.toHex(), rangeEnd.toHex()]),
   ]);
   return createHash("sha256")
     .update(JSON.stringify([auth.isEnabled, users, roles, keyed.toSorted()]))

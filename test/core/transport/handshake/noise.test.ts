@@ -1,5 +1,5 @@
 import t from "tap";
-import { fromHex, toHex } from "../../../../src/core/base/bytes.ts";
+import { fromHex } from "../../../../src/core/base/bytes.ts";
 import {
   IK_PSK2,
   IN_PSK0,
@@ -112,10 +112,10 @@ for (const { pattern, ciphertexts } of VECTORS) {
     const { initiator, responder } = sides(pattern);
     const [first, second, third, fourth] = PAYLOADS as [Uint8Array, Uint8Array, Uint8Array, Uint8Array];
     const hello = initiator.write(first) ?? first;
-    t.equal(toHex(hello), ciphertexts[0]);
+    t.equal(hello.toHex(), ciphertexts[0]);
     t.same(responder.read(hello), first);
     const reply = responder.write(second) ?? second;
-    t.equal(toHex(reply), ciphertexts[1]);
+    t.equal(reply.toHex(), ciphertexts[1]);
     t.same(initiator.read(reply), second);
     t.same(initiator.split(), responder.split());
     const nonce = new Uint8Array(12);
@@ -124,7 +124,7 @@ for (const { pattern, ciphertexts } of VECTORS) {
       crypto
         .aead("aes-256-gcm", initiator.split()[index] as Uint8Array)
         .seal(nonce, new Uint8Array(0), payload, sealed);
-      t.equal(toHex(sealed), ciphertexts[index + 2]);
+      t.equal(sealed.toHex(), ciphertexts[index + 2]);
     }
     if (pattern !== NN_PSK0) t.same(responder.remoteStatic, INITIATOR.own.publicKey);
   });

@@ -1,5 +1,4 @@
 import t from "tap";
-import { toHex } from "../../../../src/core/base/bytes.ts";
 import { NOBODY } from "../../../../src/core/base/ids.ts";
 import { MEMBERS_MAX } from "../../../../src/core/base/limits.ts";
 import { without } from "../../../../src/core/paxos/membership/membership-step.ts";
@@ -122,7 +121,7 @@ t.test("a node takes no log from an unknown member until its own root approves i
       t.match(await failureOf(approval), { message: /no leader has confirmed/ });
     }
     t.notOk(await hasLateKey("stale"));
-    t.match(n3.status()?.alarms.join(), `kvadm member trust ${toHex(key)}`);
+    t.match(n3.status()?.alarms.join(), `kvadm member trust ${key.toHex()}`);
     const approve = () => cluster.client(cluster.rootOf(n3), [n3]).operator.trustPeer(n3.address, key);
     await Promise.all([approve(), approve()]);
     t.ok(await hasLateKey("linearizable"), "the two nodes form a quorum");

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import type { Client } from "../../../../src/client/client.ts";
 import { present, unreachable } from "../../../../src/core/base/assert.ts";
-import { toHex } from "../../../../src/core/base/bytes.ts";
 import { localError, ProgramError } from "../../../../src/core/base/program-error.ts";
 import { HOLD_MS } from "../../../../src/core/kv/backup-holds.ts";
 import { Volume } from "../../../../src/lab/disk/volume.ts";
@@ -91,7 +90,8 @@ export class RemoteTrial {
       cluster.admin.createPrincipal("ops", { role: "admin", verifier: verifierOf(this.#ops) }),
     );
     cluster.admin.close();
-    for (const token of [this.#admin, this.#ops]) this.#model.principals[token.id] = toHex(verifierOf(token));
+    for (const token of [this.#admin, this.#ops])
+      this.#model.principals[token.id] = verifierOf(token).toHex();
     await this.#write();
     for (const job of this.#jobs.keys()) await this.#backUp(job);
     while (this.#faults.size > 0) {
@@ -246,14 +246,14 @@ export class RemoteTrial {
     cluster.found(this.#admin, volumeOf, () => isInstalled);
     this.#setClocks(clockErrorMs);
     [this.#client, this.#model] = [this.#connect(this.#ops), model];
-    if (origin === "generated") model.principals["admin"] = toHex(admin.verifier);
+    if (origin === "generated") model.principals["admin"] = admin.verifier.toHex();
     await this.#change(this.#client.delete("nothing"));
     const client = this.#connect(this.#admin);
     const hasAccess = (await cluster.codeOf(client.principals())) === "done";
     client.close();
     assert.equal(
       hasAccess,
-      model.principals["admin"] === toHex(admin.verifier),
+      model.principals["admin"] === admin.verifier.toHex(),
       "the admin key works unless it was revoked",
     );
     this.#count(hasAccess ? "admin key accepted" : "admin key refused");

@@ -264,7 +264,7 @@ async function list(run: Run): Promise<Result> {
 }
 
 function randomId(): string {
-  return `k-${Buffer.from(new SystemRandom().bytes(6)).toString("hex")}`;
+  return `k-${new SystemRandom().bytes(6).toHex()}`;
 }
 
 /** The columns after `FORMAT` appear only if a principal needs them. */

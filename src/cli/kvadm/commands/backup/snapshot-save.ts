@@ -1,6 +1,5 @@
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
-import { toHex } from "../../../../core/base/bytes.ts";
 import { localError, ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { isUrl } from "../../../../core/base/text/endpoint-text.ts";
 import { WholeFile } from "../../../../system/files/whole-file.ts";
@@ -147,14 +146,14 @@ function resultOf(file: string, { manifest, node, groups }: Saved): Result {
   const fields = {
     file,
     node,
-    cluster_id: toHex(manifest.clusterId),
+    cluster_id: manifest.clusterId.toHex(),
     watermark: Number(manifest.watermark),
     revision: machine.revision,
     cluster_time: new Date(machine.timeMs).toISOString(),
     keys: machine.keyCount,
     chunks: manifest.chunks,
     bytes: manifest.bytes,
-    hash: toHex(manifest.hash),
+    hash: manifest.hash.toHex(),
     ...(groups.length > 0 && { groups }),
   };
   const name = file === "-" ? "kvadm: saved" : file;

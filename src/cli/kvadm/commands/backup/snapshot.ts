@@ -1,5 +1,4 @@
 import { tmpdir } from "node:os";
-import { toHex } from "../../../../core/base/bytes.ts";
 import { newIncarnation } from "../../../../core/base/incarnation.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
@@ -252,7 +251,7 @@ async function createNode(run: Run, node: NewNode, content: Content): Promise<Re
   const json = {
     data_dir: directory,
     node: name,
-    cluster_id: toHex(clusterId),
+    cluster_id: clusterId.toHex(),
     keys: keyCount,
     revision,
     changed,
@@ -305,7 +304,7 @@ function resultOf(
     return { id: Number(id), name, role, endpoint: formatEndpoint(address) };
   });
   const fields = {
-    cluster_id: toHex(manifest.clusterId),
+    cluster_id: manifest.clusterId.toHex(),
     watermark: Number(manifest.watermark),
     digest: manifest.digest,
     revision: machine.revision,
@@ -317,7 +316,7 @@ function resultOf(
     principals: shownPrincipals(machine),
     chunks: manifest.chunks,
     bytes: manifest.bytes,
-    hash: toHex(manifest.hash),
+    hash: manifest.hash.toHex(),
     ...formatFields(format),
     ...more,
   };

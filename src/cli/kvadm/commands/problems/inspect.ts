@@ -1,6 +1,5 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { toHex } from "../../../../core/base/bytes.ts";
 import { formatBallot } from "../../../../core/base/ids.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import { formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
@@ -227,7 +226,7 @@ function directoryResult(
     pages: pageFields(pages),
     damaged: lowestOf(recovered.damaged, LISTED_SLOTS_MAX),
   };
-  const ids = { cluster_id: toHex(clusterId), incarnation: toHex(incarnation), start_count: startCount };
+  const ids = { cluster_id: clusterId.toHex(), incarnation: incarnation.toHex(), start_count: startCount };
   const group = { epoch: membership.epoch, members_since: since, members };
   const damage =
     log.damaged.length === 0

@@ -1,5 +1,4 @@
 import { createReadStream } from "node:fs";
-import { toHex } from "../../../../core/base/bytes.ts";
 import type { Job } from "../../../../core/base/job.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { SnapshotManifest } from "../../../../node/storage/snapshot.ts";
@@ -160,7 +159,7 @@ function resultOf(recovery: Recovery, written: Written | undefined, groups?: Rec
     "with 'kvadm snapshot restore', and never start a node of the old one again\n";
   return {
     kind: "recovery",
-    json: { ...json, file, keys: keyCount, revision, hash: toHex(manifest.hash) },
+    json: { ...json, file, keys: keyCount, revision, hash: manifest.hash.toHex() },
     text: [text, next],
   };
 }

@@ -4,7 +4,6 @@
 import { existsSync } from "node:fs";
 import { stringify } from "yaml";
 import { present } from "../../../../core/base/assert.ts";
-import { toHex } from "../../../../core/base/bytes.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import { formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
 import { isSameAddress } from "../../../../node/runtime/base/roster.ts";
@@ -134,7 +133,7 @@ function planOf({ name, address }: OwnMember, kept: Token | undefined) {
 async function createEmpty(node: NewNode): Promise<{ readonly json: Json; readonly text: string }> {
   const { directory, name, identity } = node;
   await inNodeDirectory(directory, (path) => initNode({ ...node, directory: path }));
-  const id = toHex(identity.clusterId);
+  const id = identity.clusterId.toHex();
   return {
     json: { data_dir: directory, node: name, cluster_id: id, keys: 0, changed: true },
     text: `${directory}: node ${name} of the new cluster ${id.slice(0, 16)}\n`,

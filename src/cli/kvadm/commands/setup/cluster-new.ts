@@ -1,7 +1,6 @@
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { toHex } from "../../../../core/base/bytes.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import type { Address } from "../../../../core/base/seams.ts";
 import { DEFAULT_PORT, formatEndpoint } from "../../../../core/base/text/endpoint-text.ts";
@@ -103,11 +102,11 @@ async function createPlain(run: Run): Promise<Result> {
   const names = members.map((member) => member.name);
   return {
     kind: "cluster",
-    json: { file: path, cluster_id: toHex(plan.clusterId), nodes: names, changed },
+    json: { file: path, cluster_id: plan.clusterId.toHex(), nodes: names, changed },
     text: !changed
       ? `${path}: unchanged\n`
       : [
-          `${path}: cluster ${toHex(plan.clusterId).slice(0, 16)} of ${names.join(", ")}\n`,
+          `${path}: cluster ${plan.clusterId.toHex().slice(0, 16)} of ${names.join(", ")}\n`,
           `to restore a backup, on each node: kvadm snapshot restore SNAPSHOT --cluster ${path} --node NAME --data-dir DIR\n`,
           `to start an empty cluster, on each node: kvd init --cluster ${path} --node NAME --data-dir DIR\n`,
         ],
@@ -141,7 +140,7 @@ async function createEncrypted(run: Run): Promise<Result> {
   const nodes = told.map(({ node }) => node);
   const [first] = members;
   // A restored cluster derives its id from the snapshot, too.
-  const id = lost === undefined ? (earlier?.cluster_id ?? toHex(secrets.clusterId)) : null;
+  const id = lost === undefined ? (earlier?.cluster_id ?? secrets.clusterId.toHex()) : null;
   const create = lost === undefined ? "kvd init" : "kvadm snapshot restore SNAPSHOT --node-file";
   return {
     kind: "cluster",

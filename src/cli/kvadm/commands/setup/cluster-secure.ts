@@ -2,7 +2,6 @@ import { existsSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { Client } from "../../../../client/client.ts";
-import { toHex } from "../../../../core/base/bytes.ts";
 import { CLUSTER_0_14 } from "../../../../core/base/cluster-version.ts";
 import { hasCode, KvdError } from "../../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
@@ -201,7 +200,7 @@ async function encrypt(
     const taken = principals.map(({ id }) => id);
     return addedClusterSecrets({ clusterId, genesis, joined: { ...membership, members } }, taken, deps);
   });
-  if (earlier !== undefined && earlier.cluster_id !== toHex(clusterId)) {
+  if (earlier !== undefined && earlier.cluster_id !== clusterId.toHex()) {
     throw differs(
       `'${directory}' has the keys of another cluster: move it elsewhere, or specify another with --out`,
     );

@@ -1,6 +1,5 @@
 import type { Client } from "../../../../client/client.ts";
 import { present } from "../../../../core/base/assert.ts";
-import { toHex } from "../../../../core/base/bytes.ts";
 import { usageError } from "../../../../core/base/program-error.ts";
 import type { Address } from "../../../../core/base/seams.ts";
 import { readNodeKeys } from "../../../../node/settings/directory-security.ts";
@@ -41,7 +40,7 @@ export const trustCommand: Command = {
 
 async function showKey(run: Run): Promise<Result> {
   const { name, keysPath } = await localRootOf(run);
-  const key = toHex(present(readNodeKeys(keysPath).pairs[0], "a node has a key pair").publicKey);
+  const key = present(readNodeKeys(keysPath).pairs[0], "a node has a key pair").publicKey.toHex();
   return { kind: "member_key", json: { node: name, key }, text: `${key}\n` };
 }
 
@@ -56,7 +55,7 @@ async function trust(run: Run): Promise<Result> {
   const rejoined = await findsLeader(client, address, timeLimitOf(run) ?? REJOIN_MS);
   return {
     kind: "peer_trusted",
-    json: { node: root.name, key: toHex(key), rejoined },
+    json: { node: root.name, key: key.toHex(), rejoined },
     text: rejoined
       ? `${root.name} has rejoined the cluster\n`
       : `${root.name} is still catching up, or the cluster has no leader; see kvadm status on the peer\n`,

@@ -1,5 +1,4 @@
 import type { Client } from "../../../../client/client.ts";
-import { toHex } from "../../../../core/base/bytes.ts";
 import { KvdError } from "../../../../core/base/errors.ts";
 import { ProgramError, usageError } from "../../../../core/base/program-error.ts";
 import type { Address } from "../../../../core/base/seams.ts";
@@ -200,8 +199,8 @@ function rotateKey(run: Run): Promise<Result> {
     });
     return {
       kind: "member_key_rotated",
-      json: { node: name, key: toHex(key), epoch: view.membership.epoch, changed: true },
-      text: `${name} has a new key: ${toHex(key)}\n`,
+      json: { node: name, key: key.toHex(), epoch: view.membership.epoch, changed: true },
+      text: `${name} has a new key: ${key.toHex()}\n`,
     };
   });
 }

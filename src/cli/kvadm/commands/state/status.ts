@@ -1,5 +1,4 @@
 import type { Client } from "../../../../client/client.ts";
-import { toHex } from "../../../../core/base/bytes.ts";
 import { ROOT_GROUP } from "../../../../core/base/ids.ts";
 import { ProgramError } from "../../../../core/base/program-error.ts";
 import type { Verdict } from "../../../../core/health/verdict.ts";
@@ -242,7 +241,7 @@ async function leader(run: Run): Promise<Result> {
       node: found.name,
       ballot: status.ballot,
       endpoint: found.endpoint,
-      cluster_id: toHex(status.clusterId),
+      cluster_id: status.clusterId.toHex(),
       chosen: status.chosen,
       applied: status.applied,
     },

@@ -1,6 +1,5 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { toHex } from "../../../../core/base/bytes.ts";
 import type { Write } from "../../api.ts";
 import { keyLabel } from "../../bytes-text.ts";
 import { counted } from "../../format.ts";
@@ -23,7 +22,7 @@ interface ReviewProps {
 /** Shows what a write will do, and applies it on request. The focus starts on the harmless button. */
 export function Review({ write, surprise, isBusy, setBusy, onBack, onDone }: ReviewProps): VNode {
   const { api } = useViewer();
-  const [id] = useState(() => toHex(crypto.getRandomValues(new Uint8Array(16))));
+  const [id] = useState(() => crypto.getRandomValues(new Uint8Array(16)).toHex());
   const [problems, setProblems] = useState<readonly Problem[]>([]);
   const apply = async (): Promise<void> => {
     if (isBusy) return;

@@ -1,7 +1,6 @@
 import * as fs from "node:fs";
 import { join } from "node:path";
 import type { Test } from "tap";
-import { toHex } from "../../../../../src/core/base/bytes.ts";
 import { inLineage } from "../../../../../src/core/base/lineage.ts";
 import type { BackupRecord } from "../../../../../src/tools/backup/format/backup-record.ts";
 import { type BackupFixture, HOUR_MS, mark } from "./backup-fixture.ts";
@@ -72,7 +71,7 @@ export function kvcliRestoreCases(t: Test, fixture: BackupFixture): void {
         t.match(stdout, /^leave l.counted .*\nput l.random /, name);
       }
       copy("leased", "other-history");
-      const ancestor = toHex(inLineage(new Uint8Array(32), client.clusterId));
+      const ancestor = inLineage(new Uint8Array(32), client.clusterId).toHex();
       for (const index of [0, 1])
         forge("other-history", index, (record) => ({ ...record, cluster_id: ancestor }));
       const { stdout } = await restoreKeys("--prefix l/ --from @/other-history --yes");

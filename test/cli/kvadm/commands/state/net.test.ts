@@ -3,7 +3,7 @@ import { join } from "node:path";
 import t from "tap";
 import { netText } from "../../../../../src/cli/kvadm/commands/state/net.ts";
 import { KVADM } from "../../../../../src/cli/kvadm.ts";
-import { concatBytes, toHex } from "../../../../../src/core/base/bytes.ts";
+import { concatBytes } from "../../../../../src/core/base/bytes.ts";
 import { BALLOT_ZERO, type GroupId, slot } from "../../../../../src/core/base/ids.ts";
 import { Endpoint } from "../../../../../src/core/transport/endpoint.ts";
 import type { LinkId } from "../../../../../src/core/transport/service.ts";
@@ -93,7 +93,7 @@ function recorded(logger: "initiator" | "responder" = "responder"): { capture: U
   const shared = { crypto, random: new SystemRandom(), handler };
   const keyring = { pairs: [], clusterKeys: [], principalKeys: () => [PRINCIPAL.secret] };
   const logOf = (end: typeof logger) => (receiver: number, secret: Uint8Array) => {
-    if (end === logger) secrets.push(`${receiver.toString(16).padStart(8, "0")} ${toHex(secret)}`);
+    if (end === logger) secrets.push(`${receiver.toString(16).padStart(8, "0")} ${secret.toHex()}`);
   };
   const node: Endpoint = new Endpoint(options, {
     ...shared,
