@@ -1,3 +1,13 @@
+// Path MTU discovery for one link. The size only grows. Once `isTooLarge`, the link is replaced, and starts again.
+//
+// | state    | event                                              | next state                                |
+// |----------|----------------------------------------------------|-------------------------------------------|
+// | counting | `FULL_MIN` full packets arrive after `notBeforeMs` | probing the next size, if there is one    |
+// | probing  | a probe arrives whole, which confirms its size     | probing the next size, or else counting   |
+// | probing  | a probe arrives in fragments, or all are lost      | counting                                  |
+
+import { BlackHole, Fragments } from "./path-faults.ts";
+
 /**
  * The sizes to probe: IPv6's minimum MTU, tunnels, Ethernet and jumbo frames, less the IPv6 and UDP headers.
  * Source: RFC 8899.
@@ -11,12 +21,6 @@ const PROBES_PER_SIZE = 3;
  */
 export const FULL_MIN = 256;
 const SEARCH_AGAIN_MS = 600_000;
-/** Large packets lost for this many round trips in a row, and for LOST_MS_MAX, mean a black hole. */
-const LOST_ROUNDS_MAX = 8;
-const LOST_MS_MAX = 1000;
-/** After this many large packets, and at most once in CHECK_MS, a link checks that they were not fragmented. */
-const CHECK_PACKETS = 64;
-const CHECK_MS = 1000;
 
 /** The fields of a sent packet that MTU discovery needs. */
 export interface Sized {
@@ -26,34 +30,36 @@ export interface Sized {
   readonly triesPath: boolean;
 }
 
-/** Path MTU discovery for one link. Starts at a safe size, and probes upwards once traffic fills packets. */
+interface Counting {
+  readonly kind: "counting";
+  /** The well-filled packets that have arrived. */
+  full: number;
+}
+
+interface Probing {
+  readonly kind: "probing";
+  readonly bytes: number;
+  readonly limitBytes: number;
+  unsent: number;
+  lost: number;
+}
+
+/** Starts at a safe size, and probes upwards once traffic fills packets. */
 export class PathSize {
   readonly #firstBytes: number;
   readonly #limitBytes: () => number;
-  readonly #fragmented: () => number;
-  /** The host's IP fragmentation counter when the current probes were sent, or at the last check. */
-  #fragmentedBefore = 0;
-  #checkedMs = 0;
-  #largeSinceCheck = 0;
-  #isFragmented = false;
+  readonly #fragments: Fragments;
+  readonly #blackHole = new BlackHole();
   #bytes: number;
-  #full = 0;
-  #searchAtMs = Number.NEGATIVE_INFINITY;
-  #limit = 0;
-  /** Undefined unless a search is in progress. */
-  #trying: number | undefined;
-  #unsent = 0;
-  #probesLost = 0;
-  #lostRounds = 0;
-  #lostSinceMs = 0;
-  #lostMs = Number.NEGATIVE_INFINITY;
+  #state: Counting | Probing = { kind: "counting", full: 0 };
+  #notBeforeMs = Number.NEGATIVE_INFINITY;
 
   /**
    * `limitBytes` caps the probe size of each search. `fragmented` counts the packets fragmented by this host. Node
    * cannot disable fragmentation, so a probe may arrive even though it exceeds the path MTU.
    */
   constructor(firstBytes: number, limitBytes: () => number, fragmented: () => number = () => 0) {
-    this.#fragmented = fragmented;
+    this.#fragments = new Fragments(fragmented);
     this.#firstBytes = firstBytes;
     this.#limitBytes = limitBytes;
     this.#bytes = firstBytes;
@@ -71,71 +77,60 @@ export class PathSize {
 
   /** The path MTU has dropped: packets above the initial size are fragmented, or are lost while smaller ones arrive. */
   get isTooLarge(): boolean {
-    if (this.#isFragmented) return true;
-    return this.#lostRounds >= LOST_ROUNDS_MAX && this.#lostMs - this.#lostSinceMs >= LOST_MS_MAX;
+    return this.#fragments.areUsual || this.#blackHole.isDetected;
   }
 
   /** Takes the next probe to send and returns its size, if there is one. */
   takeProbe(): number | undefined {
-    if (this.#unsent === 0) return undefined;
-    this.#unsent--;
-    return this.#trying;
+    const state = this.#state;
+    if (state.kind === "counting" || state.unsent === 0) return undefined;
+    state.unsent--;
+    return state.bytes;
   }
 
   /** Returns whether the size has grown. */
   onArrived({ bytes, triesPath }: Sized, nowMs: number): boolean {
-    if (bytes > this.#firstBytes) this.#lostRounds = 0;
-    if (triesPath) {
-      if (bytes !== this.#trying) return false;
-      // Another sender on this machine may have raised the count. The size then stays too small until the next search,
-      // which only affects throughput.
-      if (this.#takeFragmented(nowMs) > 0) {
-        this.#trying = undefined;
-        this.#unsent = 0;
-        return false;
-      }
-      this.#bytes = bytes;
-      this.#tryNext();
-      return true;
-    }
-    if (bytes > this.#firstBytes && this.#trying === undefined) this.#checkFragments(nowMs);
-    if (bytes * 2 < this.#bytes || this.#trying !== undefined || nowMs < this.#searchAtMs) return false;
-    if (++this.#full < FULL_MIN) return false;
-    this.#full = 0;
-    this.#searchAtMs = nowMs + SEARCH_AGAIN_MS;
-    this.#limit = this.#limitBytes();
-    this.#takeFragmented(nowMs);
-    this.#tryNext();
+    const state = this.#state;
+    if (bytes > this.#firstBytes) this.#blackHole.onArrived();
+    if (state.kind === "probing") return triesPath && bytes === state.bytes && this.#onProbe(state, nowMs);
+    if (!triesPath) this.#count(state, bytes, nowMs);
     return false;
   }
 
   onLost({ bytes, sentMs, triesPath }: Sized, nowMs: number): void {
-    if (triesPath) {
-      if (bytes === this.#trying && ++this.#probesLost === PROBES_PER_SIZE) this.#trying = undefined;
-    } else if (bytes > this.#firstBytes && sentMs > this.#lostMs) {
-      this.#lostMs = nowMs;
-      if (this.#lostRounds++ === 0) this.#lostSinceMs = nowMs;
+    const state = this.#state;
+    if (!triesPath) {
+      if (bytes > this.#firstBytes) this.#blackHole.onLost(sentMs, nowMs);
+    } else if (state.kind === "probing" && bytes === state.bytes && ++state.lost === PROBES_PER_SIZE)
+      this.#state = { kind: "counting", full: 0 };
+  }
+
+  #count(state: Counting, bytes: number, nowMs: number): void {
+    if (bytes > this.#firstBytes) this.#fragments.onLargePacket(nowMs);
+    if (bytes * 2 < this.#bytes || nowMs < this.#notBeforeMs || ++state.full < FULL_MIN) return;
+    this.#notBeforeMs = nowMs + SEARCH_AGAIN_MS;
+    const limitBytes = this.#limitBytes();
+    this.#fragments.take(nowMs);
+    this.#probeNext(limitBytes);
+  }
+
+  #onProbe({ bytes, limitBytes }: Probing, nowMs: number): boolean {
+    // Another sender on this machine may have raised the count. The size then stays too small until the next search,
+    // which only affects throughput.
+    if (this.#fragments.take(nowMs) > 0) {
+      this.#state = { kind: "counting", full: 0 };
+      return false;
     }
+    this.#bytes = bytes;
+    this.#probeNext(limitBytes);
+    return true;
   }
 
-  #checkFragments(nowMs: number): void {
-    const large = ++this.#largeSinceCheck;
-    if (large < CHECK_PACKETS || nowMs - this.#checkedMs < CHECK_MS) return;
-    if (this.#takeFragmented(nowMs) * 2 >= large) this.#isFragmented = true;
-  }
-
-  /** Number of packets fragmented since the last call. */
-  #takeFragmented(nowMs: number): number {
-    const before = this.#fragmentedBefore;
-    this.#fragmentedBefore = this.#fragmented();
-    this.#checkedMs = nowMs;
-    this.#largeSinceCheck = 0;
-    return this.#fragmentedBefore - before;
-  }
-
-  #tryNext(): void {
-    this.#trying = SIZES.find((size) => size > this.#bytes && size <= this.#limit);
-    this.#unsent = this.#trying === undefined ? 0 : PROBES_PER_SIZE;
-    this.#probesLost = 0;
+  #probeNext(limitBytes: number): void {
+    const bytes = SIZES.find((size) => size > this.#bytes && size <= limitBytes);
+    this.#state =
+      bytes === undefined
+        ? { kind: "counting", full: 0 }
+        : { kind: "probing", bytes, limitBytes, unsent: PROBES_PER_SIZE, lost: 0 };
   }
 }
