@@ -1,6 +1,7 @@
 import { compareBytes } from "../../base/bytes.ts";
 import type { KeyInterval, KeyRecord, ListedHead } from "../key-record.ts";
 import type { ChangeReader, KnownKeys, StateReader } from "../state.ts";
+import { BYTES_PER_WORK } from "./work-budget.ts";
 
 export type HeadLists = Pick<ChangeReader, "heads" | "tombstones" | "knownHeads">;
 export type RecordLists = Pick<StateReader, "range"> & Pick<ChangeReader, "tombstones" | "knownRecords">;
@@ -35,4 +36,14 @@ function* merged<Content>(
   } finally {
     deleted.return?.();
   }
+}
+
+/** Whether an item of `KnownKeys` stands for a deleted key. It is then the revision of the delete. */
+export function isTombstone(known: object | number): known is number {
+  return typeof known === "number";
+}
+
+/** The work of visiting an item of `KnownKeys`. */
+export function workOf(known: ListedHead | number): number {
+  return 1 + (isTombstone(known) ? 0 : (known.value?.length ?? 0) / BYTES_PER_WORK);
 }

@@ -1,10 +1,10 @@
 import type { Bound } from "../../base/bounds.ts";
 import type { KeyInterval, ListedHead } from "../key-record.ts";
 import type { Counted } from "../state.ts";
-import { type HeadLists, knownHeads } from "./known-keys.ts";
+import { type HeadLists, isTombstone, knownHeads, workOf } from "./known-keys.ts";
 import { NextChange } from "./next-change.ts";
 import type { PastSource } from "./past-record.ts";
-import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
+import type { WorkBudget } from "./work-budget.ts";
 
 export interface CountQuery extends KeyInterval {
   /** Must be at least `compacted` on every call to `run`. */
@@ -55,18 +55,19 @@ export class PastCount {
       const existed = (includes?.(key) ?? true) && this.#existed(key, known, budget);
       if (existed === undefined) return false;
       if (existed) this.#keys++;
-      budget.spend(1 + (typeof known === "number" ? 0 : (known.value?.length ?? 0) / BYTES_PER_WORK));
+      budget.spend(workOf(known));
     }
     return true;
   }
 
+  /** Undefined if the budget ran out before the answer was known. */
   #existed(key: Uint8Array, known: ListedHead | number, budget: WorkBudget): boolean | undefined {
     const { revision } = this.query;
-    const isDeleted = typeof known === "number";
-    if ((isDeleted ? known : known.createRevision) <= revision) return !isDeleted;
+    if (isTombstone(known) && known <= revision) return false;
+    if (!isTombstone(known) && known.createRevision <= revision) return true;
     const search = this.#search ?? new NextChange(this.#source.events, key, revision);
     const next = search.run(budget);
     this.#search = next === undefined ? search : undefined;
-    return next && typeof next.replacedBy === "object";
+    return next && next.replacedBy !== "absent" && next.replacedBy !== "none";
   }
 }

@@ -4,7 +4,7 @@ import type { KeyRecord } from "../key-record.ts";
 import type { RangeQuery } from "../read-range.ts";
 import type { StateReader } from "../state.ts";
 import type { ChangeRecord } from "./change-record.ts";
-import { type HeadLists, knownHeads } from "./known-keys.ts";
+import { type HeadLists, isTombstone, knownHeads, workOf } from "./known-keys.ts";
 import { NextChange } from "./next-change.ts";
 import { type FoundRecord, PastRecord, type PastSource } from "./past-record.ts";
 import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
@@ -92,13 +92,13 @@ export class PastDifferences {
       this.#start = key;
       if (this.#searches === undefined && this.#isFull()) return this.#page(key);
       if (budget.isSpent) return undefined;
-      const newest = typeof known === "number" ? known : known.modRevision;
+      const newest = isTombstone(known) ? known : known.modRevision;
       if (newest > since && (includes?.(key) ?? true)) {
         const outcome = this.#compare(key, newest, budget);
         if (outcome !== "done") return outcome;
         this.#searches = undefined;
       }
-      budget.spend(1 + (typeof known === "number" ? 0 : (known.value?.length ?? 0) / BYTES_PER_WORK));
+      budget.spend(workOf(known));
     }
     return this.#page(undefined);
   }
