@@ -1,31 +1,21 @@
-import { createPrivateKey, type X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import type { Client } from "../../../client/client.ts";
 import { ELECTION_TIMEOUT_MS } from "../../../core/base/limits.ts";
 import { hasMetric, metricOf } from "../../../core/base/metrics.ts";
-import { usageError } from "../../../core/base/program-error.ts";
 import type { Address } from "../../../core/base/seams.ts";
 import { formatEndpoint, isLoopback } from "../../../core/base/text/endpoint-text.ts";
-import type { Member } from "../../../core/paxos/membership/membership.ts";
 import { HISTORY_WINDOW } from "../../../node/runtime/history/compaction.ts";
 import { COPIED_SETTINGS } from "../../../node/settings/inheritance-table.ts";
 import { LIST_FILE, OWN_ADDRESS, REACHES, TRUST_FILE, trustIn } from "../../../node/settings/inherited.ts";
 import type { NodePlan } from "../../../node/settings/node-file.ts";
 import { CERTIFICATE_FILE } from "../../../node/storage/format/schema.ts";
-import { certificatesIn, expiryDayOf, isExpired, isSignedBy } from "../../../system/io/certificates.ts";
-import { readPrivateFile, readSavedText } from "../../../system/io/private-file.ts";
+import { certificatesIn } from "../../../system/io/certificates.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import { awaitMembers, leaderOf, type PolledMember } from "../../../tools/monitor/poll.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { timeoutOf } from "../../shared/session/session.ts";
-import { certifiedHost, furtherHostsOf, optionalAuthorityOf } from "../secrets/certificate-options.ts";
-import { keptLifetimeMs } from "../secrets/due-certificate.ts";
 import { sharedHostsOf } from "../secrets/shared-hosts.ts";
-
-export const PAIR_OPTIONS = {
-  cert: { type: "string", describe: "the new node's certificate, if another tool issues them" },
-  key: { type: "string", describe: "the private key of that certificate" },
-} as const;
+import { certificateFor, type Joiner } from "./joiner-certificate.ts";
 
 /** Without an etcd listener, a member inherits only these, and only if they were set. Most node files then keep their older format. */
 const DEFAULTS: Readonly<Record<string, string>> = {
@@ -43,8 +33,6 @@ export interface Inheritance extends Pick<NodePlan, "tls" | "inherited"> {
   readonly warnings: readonly string[];
 }
 
-type Joiner = Pick<Member, "name" | "address">;
-
 /** Asks a member with an etcd listener, or else the leader. Rejects with a ProgramError for an unusable CA or certificate. */
 export async function inheritanceOf(
   run: Run,
@@ -61,30 +49,41 @@ export async function inheritanceOf(
   const certified =
     model ?? others.find(({ status }) => hasMetric(status?.measures, "certificate_expiry_ms"));
   const text = certified === undefined ? "" : await client.operator.certificates(certified.address);
-  const chain = certificatesIn(text);
-  const [theirs] = chain;
   // The poll has the addresses at which this machine reaches the members, which may be loopback.
   const { members } = (await client.operator.members()).membership;
   const running = members.filter(({ name }) => others.some((one) => one.name === name && one.status));
-  const { tls, flaw } = await certificateFor(run, joiner, chain, (issuers) =>
+  const { tls, flaw } = await certificateFor(run, joiner, certificatesIn(text), (issuers) =>
     sharedHostsOf(client, running, issuers),
   );
-  const own = tls === undefined ? {} : { tls };
-  if (model === undefined)
-    return {
-      ...own,
-      ...changedDefaults(others),
-      notes: [],
-      warnings: [flaw, httpsWarning(joiner, others)].filter((one) => one !== undefined),
-    };
-  const { ca, crl } = trustIn(text);
+  const { warnings, ...copied } =
+    model === undefined
+      ? { ...changedDefaults(others), notes: [], warnings: [] }
+      : copiedFrom({ ...model, certificates: text }, joiner, members, tls !== undefined);
+  // With an etcd listener to inherit, its warning already says that there is no certificate.
+  const isFlawNew = model === undefined || tls !== undefined;
+  const all = [...warnings, isFlawNew ? flaw : undefined, httpsWarning(joiner, others)];
+  return { ...(tls !== undefined && { tls }), ...copied, warnings: all.filter((one) => one !== undefined) };
+}
+
+/** The settings, etcd listener and trusted CAs of `model`. */
+function copiedFrom(
+  model: PolledMember & { readonly certificates: string },
+  joiner: Joiner,
+  members: readonly Joiner[],
+  isCertified: boolean,
+): Inheritance {
+  const { ca, crl } = trustIn(model.certificates);
   const reported = [...(model.status?.measures?.settings ?? [])];
-  const obstacle = etcdApiObstacle(joiner, members, theirs !== undefined && tls === undefined);
+  const obstacle = etcdApiObstacle(
+    joiner,
+    members,
+    certificatesIn(model.certificates).length > 0 && !isCertified,
+  );
   const settings = {
     ...Object.fromEntries(reported.filter(([name, value]) => COPIED_SETTINGS.has(name) && value !== "none")),
     ...(obstacle === undefined && etcdListenerOf(model, joiner.address)),
     // Under this name, the file's CAs authenticate no clients.
-    ...(ca === "" && tls !== undefined && { "tls.cert": CERTIFICATE_FILE, "tls.key": CERTIFICATE_FILE }),
+    ...(ca === "" && isCertified && { "tls.cert": CERTIFICATE_FILE, "tls.key": CERTIFICATE_FILE }),
     ...(ca && { "tls.ca": TRUST_FILE }),
     ...(crl !== undefined && { "tls.crl": crl === "" ? LIST_FILE : TRUST_FILE }),
   };
@@ -93,11 +92,9 @@ export async function inheritanceOf(
     crl === "" &&
       `the revocation list of ${model.name} is too long for this file, or unusable: ` +
         `before ${joiner.name} starts, set its tls.crl, or copy the list to ${LIST_FILE} in its data directory`,
-    tls !== undefined && flaw,
-    httpsWarning(joiner, others),
   ].filter((one) => typeof one === "string");
   const notes = obstacle ? [] : [`${joiner.name} gets the etcd listener and trust settings of ${model.name}`];
-  return { ...own, inherited: { settings, trust: (ca ?? "") + (crl ?? "") }, notes, warnings };
+  return { inherited: { settings, trust: (ca ?? "") + (crl ?? "") }, notes, warnings };
 }
 
 /** Opening a port to the network is left to the operator, because some clusters serve HTTPS on selected nodes only. */
@@ -152,62 +149,4 @@ function etcdListenerOf({ status }: PolledMember, { host: own }: Address): Reado
       return port === undefined ? [] : [[setting, formatEndpoint({ host: host ?? "0.0.0.0", port })]];
     }),
   );
-}
-
-/** There is no `tls` if the operator has no CA, or only one that the clients of another member's `chain` would refuse. */
-async function certificateFor(
-  run: Run,
-  { name, address }: Joiner,
-  chain: readonly X509Certificate[],
-  sharedHosts: (issuers?: readonly X509Certificate[]) => Promise<readonly string[]>,
-): Promise<{ readonly tls?: string; readonly flaw?: string }> {
-  const [theirs] = chain;
-  const foreign = {
-    flaw: "its certificate is from a different CA than the other members', so their TLS clients may refuse it",
-  };
-  if (run.args.has("cert") || run.args.has("key")) {
-    const tls = namedPair(run);
-    const [own] = certificatesIn(tls);
-    if (own !== undefined && isExpired(own))
-      throw usageError(
-        `--cert: the certificate expired on ${expiryDayOf(own)}, so TLS clients would refuse it: renew it`,
-      );
-    if (theirs !== undefined && own?.issuer !== theirs.issuer) return { tls, ...foreign };
-    const missing = (await sharedHosts()).filter(
-      (host) => !(isIP(host) ? own?.checkIP(host) : own?.checkHost(host)),
-    );
-    const flaw = `its certificate lacks ${missing.join(", ")}, unlike the other members', so their TLS clients may refuse it`;
-    return { tls, ...(missing.length > 0 && { flaw }) };
-  }
-  const hosts = [certifiedHost(address.host), ...(furtherHostsOf(run) ?? [])];
-  const authority = await optionalAuthorityOf(run);
-  const isForeign = theirs !== undefined && !authority?.trusted.some((one) => isSignedBy(theirs, one));
-  if (authority !== undefined && (!isForeign || run.args.has("ca")))
-    return {
-      tls: await authority.forNode(
-        name,
-        [...hosts, ...(await sharedHosts(authority.trusted))],
-        keptLifetimeMs(chain),
-      ),
-      ...(isForeign && foreign),
-    };
-  const why =
-    authority === undefined
-      ? "there is no ca.key next to your key file"
-      : "the CA next to your key file did not sign the other members' certificates";
-  const remedy = `start ${name} without HTTPS, run kvadm cert renew ${name} --ca DIR on the machine with the cluster's CA, and then enable HTTPS`;
-  return { flaw: `${name} gets no certificate, because ${why}; for TLS, ${remedy}` };
-}
-
-function namedPair({ args }: Run): string {
-  const [certPath, keyPath] = [args.optionalPath("cert"), args.optionalPath("key")];
-  if (certPath === undefined || keyPath === undefined)
-    throw usageError("--cert and --key must be given together");
-  const [cert, key] = [readSavedText(certPath).text, readPrivateFile(keyPath)];
-  try {
-    if (certificatesIn(cert)[0]?.checkPrivateKey(createPrivateKey(key))) return `${key}\n${cert}`;
-  } catch {
-    // The message below also covers a corrupt file.
-  }
-  throw usageError(`'${certPath}' and '${keyPath}' are not a certificate and its key in PEM format`);
 }

@@ -61,15 +61,24 @@ async function lookUp(
   id: string,
   files: readonly string[],
 ): Promise<{ readonly admitted: Run; readonly present: PrincipalItem | undefined }> {
-  try {
-    return { admitted: run, present: await withAdmin(run, (client) => findPrincipal(client, id)) };
-  } catch (error) {
-    const isOwn = (path = "") => readKeyFileAgain(path)?.id === id;
-    const [next, ...rest] = files.filter(isOwn);
-    if (!hasCode(error, "forbidden") || next === undefined || !isOwn((await accessOf(run)).keyFile?.[1]))
-      throw error;
-    return lookUp({ ...run, args: run.args.with("key-file", next) }, id, rest);
+  let refusal: unknown;
+  for await (const admitted of withOwnKeys(run, id, files)) {
+    try {
+      return { admitted, present: await withAdmin(admitted, (client) => findPrincipal(client, id)) };
+    } catch (error) {
+      if (!hasCode(error, "forbidden")) throw error;
+      refusal = error;
+    }
   }
+  throw refusal;
+}
+
+/** Yields `run`. If its key is that of `id`, it then yields a copy for each of `files` that has another key of `id`. */
+async function* withOwnKeys(run: Run, id: string, files: readonly string[]): AsyncIterable<Run> {
+  yield run;
+  const isOwn = (path = ""): boolean => readKeyFileAgain(path)?.id === id;
+  if (!isOwn((await accessOf(run)).keyFile?.[1])) return;
+  for (const file of files) if (isOwn(file)) yield { ...run, args: run.args.with("key-file", file) };
 }
 
 function keyFilesAt(out: string | undefined): readonly string[] {

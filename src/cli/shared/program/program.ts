@@ -20,12 +20,8 @@ import { EXIT_CODES, type ExitCode } from "./exit-codes.ts";
 import { type Call, fastCall } from "./fast-call.ts";
 import { indexesBehindFlags, withNormalizedFlags } from "./flag-words.ts";
 import { printResult, refuseUnknownFormat } from "./output.ts";
-import {
-  explainMistake,
-  isArgumentMissing,
-  refuseUnknownTopic,
-  withMistakeTemplates,
-} from "./usage-errors.ts";
+import { explainMistake, refuseUnknownTopic } from "./usage-errors.ts";
+import { mistakeIn, withMistakeTemplates } from "./yargs-mistakes.ts";
 
 const MARK = "\u0001";
 
@@ -115,9 +111,10 @@ async function parseAndRun(
   let ambiguous: ReadonlySet<number> = new Set();
   parser.fail((message, error) => {
     if (error instanceof ProgramError) throw error;
-    const mistake = message ?? error?.message ?? "cannot be understood";
+    const mistake = mistakeIn(message ?? error?.message ?? "cannot be understood");
     // In `put k --if-absent true`, the word after the option is the missing argument.
-    if (literal === undefined && isArgumentMissing(mistake)) ambiguous = indexesBehindFlags(program, argv);
+    if (literal === undefined && mistake.kind === "missingArgument")
+      ambiguous = indexesBehindFlags(program, argv);
     const explained = explainMistake(program, argv, mistake);
     // Any other ending is already a specific correction.
     const advice = /(?:--help|\?)$/.test(explained) ? doubts?.advice : undefined;

@@ -1,52 +1,29 @@
 import { existsSync } from "node:fs";
-import type { Argv } from "yargs";
+import { unreachable } from "../../../core/base/assert.ts";
 import { usageError } from "../../../core/base/program-error.ts";
 import { nearestName } from "../../../core/base/text/nearest.ts";
 import { type Command, type CommandTree, calledBy, commandOf, nameOf, namesOf } from "./command.ts";
 import { adviceFor, meantBy } from "./foreign-commands.ts";
+import type { Mistake } from "./yargs-mistakes.ts";
 
-/** A Unicode noncharacter, which does not occur in user input. */
-const SEPARATOR = "\uffff";
-
-const template = (...fields: readonly string[]): string => fields.join(SEPARATOR);
-const anyNumber = (text: string) => ({ one: text, other: text });
-
-/** Overrides for yargs messages, by translation key. Each holds the error kind followed by its details. */
-const TEMPLATES: Readonly<Record<string, unknown>> = {
-  "Not enough non-option arguments: got %s, need at least %s": anyNumber(template("argument", "%s", "%s")),
-  "Not enough arguments following: %s": template("value", "%s"),
-  "Unknown argument: %s": anyNumber(template("unknown", "%s")),
-  "Invalid values:": "choice",
-  "Argument: %s, Given: %s, Choices: %s": template("", "%s", "%s", "%s", ""),
-};
-
-/** Makes yargs report errors in the format that `explainMistake` parses, regardless of locale. */
-export function withMistakeTemplates(parser: Argv): Argv {
-  // The type declarations of yargs omit the plural forms.
-  return parser.updateStrings(TEMPLATES as Record<string, string>);
-}
-
-export function isArgumentMissing(mistake: string): boolean {
-  return mistake.startsWith(template("argument", ""));
-}
-
-/** Explains why yargs rejected a command line, and suggests a correction. */
-export function explainMistake(program: CommandTree, argv: readonly string[], mistake: string): string {
+/** Explains a mistake, and suggests a correction. */
+export function explainMistake(program: CommandTree, argv: readonly string[], mistake: Mistake): string {
   const advice = adviceFor([program.name, ...argv].join(" "));
   if (advice !== undefined) return advice;
   const help = helpOn(program, argv[0]);
-  const [kind = "", subject = "", given = "", choices = ""] = mistake.split(SEPARATOR);
-  switch (kind.trim()) {
-    case "argument":
-      return explainMissing(program, argv, Number(subject));
-    case "value":
-      return `${dashed(subject)} needs a value; ${help}`;
-    case "choice":
-      return `--${subject}: '${given.replace(/^"|"$/g, "")}' is not one of ${choices.replaceAll('"', "")}`;
-    case "unknown":
-      return explainUnknown(program, argv, { wanted: subject.split(", ")[0] ?? "", help });
+  switch (mistake.kind) {
+    case "missingArgument":
+      return explainMissing(program, argv, mistake.givenCount);
+    case "missingValue":
+      return `${dashed(mistake.option)} needs a value; ${help}`;
+    case "invalidChoice":
+      return `--${mistake.option}: '${mistake.given}' is not one of ${mistake.choices}`;
+    case "unknownWord":
+      return explainUnknown(program, argv, { wanted: mistake.word, help });
+    case "other":
+      return `${mistake.message}; ${help}`;
     default:
-      return `${mistake.replace(/\s*\n\s*/g, " ")}; ${help}`;
+      return unreachable(mistake);
   }
 }
 

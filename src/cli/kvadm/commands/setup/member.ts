@@ -24,7 +24,7 @@ import { memberNamed } from "../../../shared/syntax/named-member.ts";
 import { ProgressLine } from "../../../shared/terminal/progress-line.ts";
 import { withCommandLock } from "../../command-lock.ts";
 import { addAndWriteFile } from "../../members/addition.ts";
-import { PAIR_OPTIONS } from "../../members/inheritance.ts";
+import { PAIR_OPTIONS } from "../../members/joiner-certificate.ts";
 import { type MemberResult, resultOf, withGroupsOf } from "../../members/member-result.ts";
 import { knownMembers, memberLines, memberRows } from "../../members/member-table.ts";
 import { unusedNodeFiles } from "../../members/packaged-node.ts";
