@@ -1,8 +1,11 @@
 import { assert } from "../../core/base/assert.ts";
 import type { Crypto, Timer } from "../../core/base/seams.ts";
 
-/** Resolves when all pending promise callbacks have run, and with `hasStreams` also all work of Node's streams. */
-type Settle = (hasStreams?: boolean) => Promise<unknown>;
+/** Resolves when all pending promise callbacks have run, and with `needsPass` also an iteration of the event loop. */
+type Settle = (needsPass?: boolean) => Promise<unknown>;
+
+/** Node's streams always need the event loop. Other runs let it handle signals and other input this seldom. */
+const SETTLES_PER_PASS = 256;
 
 /** The external dependencies of a run in virtual time. */
 export interface SeededRun {
@@ -35,6 +38,7 @@ export class Scheduler {
   #nowMs = 0;
   #order = 0;
   #executed = 0;
+  #settles = 0;
   #hasPromises = false;
   #failure: unknown;
   /** Whether some simulated process uses the streams of Node. */
@@ -75,7 +79,7 @@ export class Scheduler {
     for (;;) {
       while (this.#hasPromises) {
         this.#hasPromises = false;
-        await settle(this.hasStreams);
+        await settle(this.hasStreams || ++this.#settles % SETTLES_PER_PASS === 0);
       }
       if (this.#failure !== undefined) throw this.#failure;
       if (isDone()) break;

@@ -1,15 +1,9 @@
 import { nextTick } from "node:process";
 
-/** Yields to the event loop after this many calls, so that signals and other input are handled. */
-const CALLS_PER_PASS = 256;
-
-let calls = 0;
-
-/** Resolves once all pending promise callbacks have run. Most calls do not need an event loop iteration, but Node's streams do. */
-export function settledPromises(hasStreams = false): Promise<void> {
-  calls++;
+/** Resolves once all pending promise callbacks have run, and with `needsPass` also an iteration of the event loop. */
+export function settledPromises(needsPass = false): Promise<void> {
   return new Promise((resolve) => {
-    if (hasStreams || calls % CALLS_PER_PASS === 0) setImmediate(resolve);
+    if (needsPass) setImmediate(resolve);
     // A tick runs after all promise callbacks, including chained ones, but only if scheduled from one of them.
     else void Promise.resolve().then(() => nextTick(resolve));
   });

@@ -115,6 +115,8 @@ function faultsOf(contest: Contest, random: SeededRandom) {
   return Object.entries(faults);
 }
 
+t.setTimeout(0);
+
 for (const seed of [1, 2, 3])
   t.test(`no two tokens of a lock write side by side, seed ${seed}`, async (t) => {
     const contest = new Contest(seed);

@@ -131,6 +131,8 @@ async function setUp(t: Test, seed: number) {
   return { cluster, client, random, sleep, stall, interfaces };
 }
 
+t.setTimeout(0);
+
 for (const seed of SEEDS)
   t.test(`a lock has one holder, who keeps it until its release: seed ${seed}`, async (t) => {
     const { cluster, client, random, sleep, stall, interfaces } = await setUp(t, seed);

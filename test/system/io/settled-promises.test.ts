@@ -11,18 +11,18 @@ t.test("whatever promises lead to is done when it returns", async (t) => {
       await descend(left - 1);
     };
     void descend(100);
-    await settledPromises();
+    await settledPromises(round % 2 === 0);
     if (depth !== 100) t.fail(`${depth} of 100 in round ${round}`);
   }
   t.pass("600 rounds");
 });
 
-t.test("timers still fire", async (t) => {
+t.test("timers fire during a pass", async (t) => {
   let hasFired = false;
   setTimeout(() => {
     hasFired = true;
   }, 0);
-  for (let count = 0; count < 1_000_000 && !hasFired; count++) await settledPromises();
+  for (let count = 0; count < 1_000_000 && !hasFired; count++) await settledPromises(true);
   t.ok(hasFired);
 });
 
