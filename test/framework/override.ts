@@ -4,6 +4,23 @@ type Callable = (...args: never[]) => unknown;
 
 const restorers: (() => void)[] = [];
 
+/** Set while `declarationsOf` runs. */
+let declarations: RegExp[] | undefined;
+
+/** Matches the source that declares each class or function which `apply` would override. Nothing is overridden. */
+export function declarationsOf(apply: () => void): readonly RegExp[] {
+  const found: RegExp[] = [];
+  declarations = found;
+  apply();
+  declarations = undefined;
+  return found;
+}
+
+function declarationOf(owner: object, name: string): RegExp {
+  const className = (owner as { readonly constructor?: { readonly name: string } }).constructor?.name;
+  return new RegExp(className === undefined ? `function\\*? ${name}\\b` : `class ${className}\\b`);
+}
+
 /** Undoes all overrides in this process. */
 export function restoreOverrides(): void {
   for (const restore of restorers.splice(0).reverse()) restore();
@@ -19,6 +36,7 @@ export function override<Name extends string, Owner extends Record<Name, Callabl
   name: Name,
   replace: (original: Owner[Name], self: Owner) => Owner[Name],
 ): void {
+  if (declarations !== undefined) return void declarations.push(declarationOf(owner, name));
   const original: Callable = owner[name];
   function replacement(this: Owner, ...args: never[]): unknown {
     return replace(original.bind(this) as Owner[Name], this)(...args);
@@ -36,6 +54,7 @@ export function overrideGetter<Owner extends object, Name extends keyof Owner & 
   name: Name,
   replace: (value: Owner[Name], self: Owner) => Owner[Name],
 ): void {
+  if (declarations !== undefined) return void declarations.push(declarationOf(owner, name));
   const original = Object.getOwnPropertyDescriptor(owner, name)?.get;
   if (original === undefined) throw new Error(`${name} is no getter`);
   restorers.push(() => Object.defineProperty(owner, name, { get: original }));

@@ -1,14 +1,16 @@
 import { availableParallelism } from "node:os";
 import { FLAG, runCheck, TEXTS, UsageError, whole } from "../../framework/long-check.ts";
 import { MUTANTS } from "./catalogue.ts";
+import { filesChangedSince, mutantsOf } from "./changed.ts";
 import { type Hunt, hunt } from "./hunt.ts";
 import { CONTROL, type Detector, type Mutant } from "./mutant.ts";
 import { type Case, isAsItShouldBe, lineOf, tableOf } from "./report.ts";
 
-const USAGE = `npm run check -- mutants [--only NAME]... [--jobs N] [--list]
+const USAGE = `npm run check -- mutants [--only NAME]... [--changed [--since HEAD]] [--jobs N] [--list]
 
 Breaks kvd on purpose, one rule at a time. Every detector that a mutant names has to notice it.
-Without --only, the unchanged code also has to pass all detectors.`;
+--changed selects the mutants of the files that differ from a commit. Without a selection, the
+unchanged code also has to pass all detectors.`;
 
 /** All detectors of these mutants, each once, for the unchanged build. */
 function control(mutants: readonly Mutant[]): Mutant {
@@ -51,11 +53,12 @@ async function examineAll(mutants: readonly Mutant[], jobs: number): Promise<rea
   return cases.sort((left, right) => builds.indexOf(left.mutant) - builds.indexOf(right.mutant));
 }
 
-const options = { only: TEXTS, jobs: whole(availableParallelism()), list: FLAG };
-await runCheck({ usage: USAGE, options }, async ({ only, jobs, list }) => {
+const options = { only: TEXTS, changed: FLAG, since: TEXTS, jobs: whole(availableParallelism()), list: FLAG };
+await runCheck({ usage: USAGE, options }, async ({ only, changed, since: [since = "HEAD"], jobs, list }) => {
   const unknown = only.find((wanted) => MUTANTS.every(({ name }) => name !== wanted));
   if (unknown !== undefined) throw new UsageError(`no mutant is named ${unknown}: see --list`);
-  const mutants = MUTANTS.filter(({ name }) => only.length === 0 || only.includes(name));
+  const named = MUTANTS.filter(({ name }) => only.length === 0 || only.includes(name));
+  const mutants = changed ? mutantsOf(named, filesChangedSince(since)) : named;
   if (list) {
     for (const { name, breaks } of mutants) console.log(`${name.padEnd(36)} ${breaks}`);
     return [];
