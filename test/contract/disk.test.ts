@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
 import { present } from "../../src/core/base/assert.ts";
 import { type EnvironmentFile, flipBit } from "../../src/lab/disk/environment-file.ts";
@@ -10,6 +10,7 @@ import type { RowOperation } from "../../src/node/storage/format/record.ts";
 import { DATA_FILE } from "../../src/node/storage/format/schema.ts";
 import { SYSTEM_DISK } from "../../src/node/storage/lmdb/system-disk.ts";
 import { canMount, PRIVATE_MOUNTS } from "../framework/processes/private-mounts.ts";
+import { moduleAt } from "../framework/repository.ts";
 import { memoryDisk } from "../framework/storage/memory-disk.ts";
 import { scratch } from "../framework/storage/scratch.ts";
 import { pattern } from "../framework/storage/storage-fixture.ts";
@@ -194,7 +195,7 @@ t.test("the simulated disk", async (t) =>
 );
 
 t.test("a full disk refuses to grow, keeps its commits, and works again when there is space", async (t) => {
-  const child = [process.execPath, join(import.meta.dirname, "fill-disk.js")] as const;
+  const child = [process.execPath, fileURLToPath(moduleAt(import.meta, "fill-disk.ts"))] as const;
   const check = (t: Test, [program, ...args]: readonly [string, ...string[]]) => {
     const { stdout, stderr } = spawnSync(program, args, { encoding: "utf8", timeout: 60_000 });
     const expected = [

@@ -8,10 +8,11 @@ import { createCluster, startCluster } from "../framework/clusters/test-cluster.
 import { withClient } from "../framework/clusters/with-cluster.ts";
 import { InnerProgram } from "../framework/machines/inner-program.ts";
 import { canMount, PRIVATE_MOUNTS } from "../framework/processes/private-mounts.ts";
+import { REPOSITORY } from "../framework/repository.ts";
 import { type Scope, tempDirectory } from "../framework/scope.ts";
 import { until } from "../framework/until.ts";
 
-const KVD = join(import.meta.dirname, "../../../bin/kvd");
+const KVD = join(REPOSITORY, "bin/kvd");
 const KVADM = join(KVD, "../kvadm");
 const skip = !canMount && "needs the right to mount";
 

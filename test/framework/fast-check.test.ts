@@ -1,7 +1,8 @@
 import { execFileSync } from "node:child_process";
 import t from "tap";
+import { moduleAt } from "./repository.ts";
 
-const PROGRAM = `const { fc } = await import("${new URL("fast-check.js", import.meta.url)}");
+const PROGRAM = `const { fc } = await import("${moduleAt(import.meta, "fast-check.ts")}");
   console.log(await fc.sample(fc.nat(), { numRuns: 5 }), fc.readConfigureGlobal().seed);`;
 const drawn = (env = {}) =>
   execFileSync(process.execPath, ["--input-type=module", "-e", PROGRAM], { env, encoding: "utf8" });

@@ -1,7 +1,12 @@
+import { execFile } from "node:child_process";
+import { promisify } from "node:util";
 import t from "tap";
 import type { SimulationResult } from "../../src/lab/simulation.ts";
 import { FAULTS } from "../../src/lab/world/swarm-plan.ts";
+import { moduleAt } from "../framework/repository.ts";
 import { runSeed } from "../framework/simulation/swarm-run.ts";
+
+t.setTimeout(0);
 
 const SMALL = { faultsForMs: 5000 };
 const TRANSPORTS = ["packets", "encrypted"] as const;
@@ -25,6 +30,14 @@ for (const transport of TRANSPORTS) {
     t.strictSame(again, first);
   });
 }
+
+t.test("a seed gives the same run alone in another process as after other seeds", async (t) => {
+  const { seed, digest } = runs.get("encrypted")?.again ?? {};
+  const program = `const { runSeed } = await import("${moduleAt(import.meta, "../framework/simulation/swarm-run.ts")}");
+    console.log((await runSeed(${seed}, ${JSON.stringify(SMALL)})).digest);`;
+  const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", program]);
+  t.equal(Number(stdout), digest);
+});
 
 t.test("another seed gives another run", async (t) => {
   t.not(runs.get("packets")?.first.digest, runs.get("encrypted")?.first.digest);

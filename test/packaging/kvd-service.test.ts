@@ -1,16 +1,15 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import t from "tap";
 import { manPages } from "../../src/cli/man-pages.ts";
 import { DISK_TIMEOUT_MS } from "../../src/core/base/limits.ts";
 import { BACKUP_OPTIONS } from "../../src/tools/migration/deployment/services.ts";
+import { REPOSITORY } from "../framework/repository.ts";
 
-const ROOT = resolve(dirname(fileURLToPath(import.meta.url)), "../../..");
 const UNITS = ["kvd.service", "kvd@.service"] as const;
-const textOf = (name: string): string => readFileSync(join(ROOT, "systemd", name), "utf8");
+const textOf = (name: string): string => readFileSync(join(REPOSITORY, "systemd", name), "utf8");
 const TEXT = textOf("kvd.service");
 const BACK_OFF = textOf("back-off.conf");
 const hasAnalyze = spawnSync("systemd-analyze", ["--version"]).status === 0;
@@ -81,11 +80,11 @@ t.test("the users and directories that the units need are described", async (t) 
 
 t.test("the first start and a move schedule the same backup", async (t) => {
   t.match(
-    readFileSync(join(ROOT, "scripts/deb/schedule-backup"), "utf8"),
+    readFileSync(join(REPOSITORY, "scripts/deb/schedule-backup"), "utf8"),
     `BACKUP_OPTIONS=${BACKUP_OPTIONS}'`,
   );
   t.match(
-    readFileSync(join(ROOT, "src/tools/monitor/backup-findings.ts"), "utf8"),
+    readFileSync(join(REPOSITORY, "src/tools/monitor/backup-findings.ts"), "utf8"),
     `BACKUP_OPTIONS=${BACKUP_OPTIONS} --encrypt-to`,
     "the advice to encrypt keeps it",
   );
@@ -115,7 +114,7 @@ t.test("a restart waits five seconds at most, because systemd never resets the d
 t.test("the unit names documentation that the build makes or the repository has", async (t) => {
   t.equal(valueFor("Documentation"), "man:kvd(8) file:///usr/share/doc/kvd/guides/operate.md");
   t.ok(manPages().has("kvd.8"));
-  t.ok(existsSync(join(ROOT, "docs/guides/operate.md")));
+  t.ok(existsSync(join(REPOSITORY, "docs/guides/operate.md")));
 });
 
 t.test("the check would see a misspelt key, a bad value and a missing program", { skip }, async (t) => {
@@ -126,7 +125,7 @@ t.test("the check would see a misspelt key, a bad value and a missing program", 
 
 t.test("the sandbox is as tight as a network daemon gets", { skip }, async (t) => {
   for (const unit of UNITS) {
-    const words = ["security", "--offline=true", "--no-pager", join(ROOT, "systemd", unit)];
+    const words = ["security", "--offline=true", "--no-pager", join(REPOSITORY, "systemd", unit)];
     const run = spawnSync("systemd-analyze", words, { encoding: "utf8" });
     const exposure = Number(/exposure level for kvd\S*\.service: ([\d.]+)/.exec(run.stdout)?.[1]);
     t.ok(exposure <= EXPOSURE_MAX, `${unit}: exposure ${exposure} is at most ${EXPOSURE_MAX}`);
@@ -152,6 +151,6 @@ t.test("the unit runs the daemon as its own user on its own directory", async (t
   t.equal(valueFor("ExecStart"), "/usr/bin/kvd start --config /etc/kvd/kvd.yaml");
   t.equal(valueFor("User"), "kvd");
   t.equal(valueFor("StateDirectory"), "kvd/main");
-  t.match(readFileSync(join(ROOT, "conf", "kvd.yaml"), "utf8"), /^data_dir: \/var\/lib\/kvd\/main$/m);
+  t.match(readFileSync(join(REPOSITORY, "conf", "kvd.yaml"), "utf8"), /^data_dir: \/var\/lib\/kvd\/main$/m);
   t.equal(valueFor("StateDirectoryMode"), "0700");
 });

@@ -1,17 +1,17 @@
 import { execFile } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import type { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { runToEnd } from "../../../src/tools/dev/programs.ts";
+import { REPOSITORY } from "../../framework/repository.ts";
 import { type Bench, lastLine } from "./bench.ts";
 import { Deviation, type Fault } from "./fault.ts";
 import { type FlippedBit, flip } from "./flipped-bit.ts";
 import { judgeOffline } from "./offline.ts";
 
 const PAGE = 4096;
-const KVADM = fileURLToPath(new URL("../../../../bin/kvadm", import.meta.url));
+const KVADM = join(REPOSITORY, "bin/kvadm");
 const LISTING_BYTES_MAX = 256 * 1024 * 1024;
 /** How many flipped bits are judged without a cluster, each in a copy. */
 const FLIPS = 100;

@@ -1,7 +1,8 @@
-import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import type { Test } from "tap";
 import { assert } from "../../../src/core/base/assert.ts";
 import type { TestCluster } from "../../framework/clusters/test-cluster.ts";
+import { moduleAt } from "../../framework/repository.ts";
 
 /** A command that changes the cluster in several steps. */
 export interface Row {
@@ -22,7 +23,7 @@ export async function succeed(cluster: TestCluster, line: string): Promise<void>
 
 /** Runs a command, and sends it SIGKILL after this many changes. Returns whether it got that far. */
 export async function killedAfter(cluster: TestCluster, line: string, changes: number): Promise<boolean> {
-  const script = join(import.meta.dirname, "killed-kvadm.js");
+  const script = fileURLToPath(moduleAt(import.meta, "killed-kvadm.ts"));
   return (await cluster.kvadmProcess(`${changes} ${line}`, script)).status === null;
 }
 

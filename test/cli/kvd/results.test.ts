@@ -1,8 +1,9 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { join } from "node:path";
 import t from "tap";
+import { REPOSITORY } from "../../framework/repository.ts";
 
-const KVD = join(import.meta.dirname, "../../../../bin/kvd");
+const KVD = join(REPOSITORY, "bin/kvd");
 
 t.test("kvd prints JSON for -o json, but not for the clients' KVD_OUTPUT", async (t) => {
   const options = {

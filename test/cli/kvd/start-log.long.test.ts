@@ -11,9 +11,10 @@ import { entryKey, LOG_TABLES } from "../../../src/node/storage/format/schema.ts
 import { LmdbEnvironment } from "../../../src/node/storage/lmdb/lmdb-environment.ts";
 import { freePorts } from "../../../src/tools/dev/ports.ts";
 import { FakeTerminal } from "../../framework/processes/fake-terminal.ts";
+import { REPOSITORY } from "../../framework/repository.ts";
 import { makeLeft, puts } from "../left-directory.ts";
 
-const PROGRAM = join(import.meta.dirname, "../../../../bin/kvd");
+const PROGRAM = join(REPOSITORY, "bin/kvd");
 const dir = mkdtempSync(join(tmpdir(), "kvd-start-log-test-"));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
 

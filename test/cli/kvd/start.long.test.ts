@@ -19,8 +19,9 @@ import { SystemRandom } from "../../../src/system/io/system-random.ts";
 import { freePorts } from "../../../src/tools/dev/ports.ts";
 import { FakeTerminal } from "../../framework/processes/fake-terminal.ts";
 import { listenAsManager, NEEDS_LINUX } from "../../framework/processes/service-manager.ts";
+import { REPOSITORY } from "../../framework/repository.ts";
 
-const KVD = join(import.meta.dirname, "../../../../bin/kvd");
+const KVD = join(REPOSITORY, "bin/kvd");
 const dir = mkdtempSync(join(tmpdir(), "kvd-start-test-"));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
 

@@ -1,8 +1,10 @@
 import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import t from "tap";
 import { parse } from "yaml";
 import { openApiDocument } from "../../../src/gateway/http-api/openapi.ts";
 import { allRoutes, methodsOf } from "../../../src/gateway/http-api/routes.ts";
+import { REPOSITORY } from "../../framework/repository.ts";
 import { simulatedGateway } from "./simulated-gateway.ts";
 
 const OPTIONS = { version: "1.2.3", node: "n1", address: { host: "127.0.0.1", port: 1 } };
@@ -58,7 +60,7 @@ t.test("every route is in the document, with all that it takes and answers", asy
 t.test(
   "every status of the manual is in the document, and the manual has each of the document",
   async (t) => {
-    const manual = readFileSync(new URL("../../../../docs/reference/http.md", import.meta.url), "utf8");
+    const manual = readFileSync(join(REPOSITORY, "docs/reference/http.md"), "utf8");
     const told = [...manual.matchAll(/^\| (\d{3}(?:, \d{3})*) \|/gm)].flatMap(([, all = ""]) =>
       all.split(", "),
     );

@@ -1,11 +1,12 @@
 import { execFileSync } from "node:child_process";
 import t from "tap";
+import { moduleAt } from "../../framework/repository.ts";
 
 /** Runs the timers' checks by hand, in a process of its own, and prints what has happened after each. */
 const SCRIPT = `
   import { setTimeout as sleep } from "node:timers/promises";
-  import { paceCollections } from "${new URL("../../../src/node/daemon/memory.js", import.meta.url)}";
-  import { libc } from "${new URL("../../../src/system/io/kernel/libc.js", import.meta.url)}";
+  import { paceCollections } from "${moduleAt(import.meta, "../../../src/node/daemon/memory.ts")}";
+  import { libc } from "${moduleAt(import.meta, "../../../src/system/io/kernel/libc.ts")}";
   let [trims, isCollected] = [0, false];
   const timers = [];
   const check = () => timers.forEach((action) => action());
@@ -46,7 +47,7 @@ function youngMiB(startSteps: number): number {
   const script = `
     import { setImmediate } from "node:timers/promises";
     import { getHeapSpaceStatistics } from "node:v8";
-    import * as memory from "${new URL("../../../src/node/daemon/memory.js", import.meta.url)}";
+    import * as memory from "${moduleAt(import.meta, "../../../src/node/daemon/memory.ts")}";
     const kept = [];
     const step = (at) => (kept[at % 60_000] = { at, list: [at] });
     memory.holdYoungGeneration();

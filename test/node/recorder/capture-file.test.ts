@@ -16,6 +16,7 @@ import { Recorder } from "../../../src/node/recorder/recorder.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 import { SystemRandom } from "../../../src/system/io/system-random.ts";
 import { runAt } from "../../framework/processes/run-at.ts";
+import { moduleAt } from "../../framework/repository.ts";
 
 const dir = t.testdir();
 const file = join(dir, "test.capture");
@@ -176,7 +177,7 @@ t.test("a bundle is refused with the way to its captures", async (t) => {
 t.test("a process ends although the file of its fault cannot be written", async (t) => {
   // Opening a pipe without a reader blocks, as a hanging disk does.
   execFileSync("mkfifo", [join(dir, "fault-at-start.capture.part")]);
-  const module = new URL("../../../src/node/daemon/fault-file.js", import.meta.url);
+  const module = moduleAt(import.meta, "../../../src/node/daemon/fault-file.ts");
   const code = `import("${module}").then(({ leaveCapture }) => {
     leaveCapture(process.argv[1], () => ({ parts: [] }));
     process.kill(process.pid, "SIGKILL");

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { encodeTraceLine, parseTraceLine, type TraceLine } from "../../../src/node/recorder/trace-line.ts";
+import { REPOSITORY } from "../../framework/repository.ts";
 
 const LINES: readonly TraceLine[] = [
   { type: "trace", version: 1, writer: "kvd 1", node: "n1", members: { 1: "n1" }, at: 5, wallMs: 9 },
@@ -59,9 +60,8 @@ function declarationOf(source: string, name: string): string {
 t.test(
   "docs/internals/FORMATS.md names every input, write and notice, and every field of a view",
   async (t) => {
-    const repository = join(import.meta.dirname, "../../../..");
-    const source = readFileSync(join(repository, "src/core/paxos/effects.ts"), "utf8");
-    const page = readFileSync(join(repository, "docs/internals/FORMATS.md"), "utf8");
+    const source = readFileSync(join(REPOSITORY, "src/core/paxos/effects.ts"), "utf8");
+    const page = readFileSync(join(REPOSITORY, "docs/internals/FORMATS.md"), "utf8");
     const named = (name: string): boolean => new RegExp(`\`${name}[\`\\s]`).test(page);
     for (const type of ["Input", "Write", "Notice"]) {
       const kinds = [...declarationOf(source, type).matchAll(/kind: "([a-z-]+)"/g)].map(

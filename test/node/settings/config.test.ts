@@ -1,10 +1,12 @@
 import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import t from "tap";
 import { ProgramError } from "../../../src/core/base/program-error.ts";
 import type { ConfigSources } from "../../../src/node/settings/config.ts";
 import { loadConfig } from "../../../src/node/settings/config.ts";
 import { httpOf } from "../../../src/node/settings/http-config.ts";
 import { tlsOf } from "../../../src/node/settings/tls-config.ts";
+import { REPOSITORY } from "../../framework/repository.ts";
 
 const GOOD = "data_dir: /d\nsecurity: plain\n";
 
@@ -24,7 +26,7 @@ function errorOf(text: string | undefined, more: Partial<ConfigSources> = {}): s
 }
 
 t.test("the file in conf/ is a good configuration", async (t) => {
-  const text = readFileSync(new URL("../../../../conf/kvd.yaml", import.meta.url), "utf8");
+  const text = readFileSync(join(REPOSITORY, "conf/kvd.yaml"), "utf8");
   t.match(load(text).config, { data_dir: "/var/lib/kvd/main", security: "auto", log_level: "info" });
 });
 

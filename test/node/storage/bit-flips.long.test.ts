@@ -1,13 +1,15 @@
 import { spawnSync } from "node:child_process";
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
 import t from "tap";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
+import { moduleAt } from "../../framework/repository.ts";
 import { initialised } from "../../framework/storage/scratch.ts";
 import { deps, write } from "../../framework/storage/storage-fixture.ts";
 import { writesOfLog } from "./flipped-log.ts";
 
-const CHILD = join(import.meta.dirname, "verify-child.js");
+const CHILD = fileURLToPath(moduleAt(import.meta, "verify-child.ts"));
 const FLIPS = 100;
 /** Fixed, so that a failure can be looked at again. */
 const SEED = 20_260_401;

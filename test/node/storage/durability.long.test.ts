@@ -1,15 +1,17 @@
 import { spawn, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { isDeepStrictEqual } from "node:util";
 import t, { type Test } from "tap";
 import { ROOT_GROUP, slot } from "../../../src/core/base/ids.ts";
 import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import { SIZES } from "../../../src/node/storage/sizes.ts";
+import { moduleAt } from "../../framework/repository.ts";
 import { initialised } from "../../framework/storage/scratch.ts";
 import { deps, entryAt, pattern } from "../../framework/storage/storage-fixture.ts";
 
-const CHILD = join(import.meta.dirname, "commit-child.js");
+const CHILD = fileURLToPath(moduleAt(import.meta, "commit-child.ts"));
 const KILL_ROUNDS = 10;
 
 /** Runs a child that commits until it is killed, after it said `commits` of them; answers the last one said. */

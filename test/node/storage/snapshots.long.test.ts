@@ -9,6 +9,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import t, { type Test } from "tap";
 import { ROOT_GROUP } from "../../../src/core/base/ids.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
@@ -16,6 +17,7 @@ import { openDataDirectory } from "../../../src/node/storage/data-directory.ts";
 import type { SnapshotManifest } from "../../../src/node/storage/snapshot.ts";
 import type { Storage } from "../../../src/node/storage/storage.ts";
 import { canMount, PRIVATE_MOUNTS } from "../../framework/processes/private-mounts.ts";
+import { moduleAt } from "../../framework/repository.ts";
 import { initialised } from "../../framework/storage/scratch.ts";
 import {
   bytesOf,
@@ -33,7 +35,7 @@ import {
   write,
 } from "../../framework/storage/storage-fixture.ts";
 
-const CHILD = join(import.meta.dirname, "snapshot-child.js");
+const CHILD = fileURLToPath(moduleAt(import.meta, "snapshot-child.ts"));
 const KEYS = 2500;
 
 const keyAt = (index: number): Uint8Array => bytesOf(`key-${String(index).padStart(5, "0")}`);
@@ -207,7 +209,13 @@ t.test(
     const [source, target] = [await filled(t), await initialised(t)];
     const disk = join(target, "../disk");
     mkdirSync(disk);
-    const child = [process.execPath, join(import.meta.dirname, "full-disk-child.js"), source, target, disk];
+    const child = [
+      process.execPath,
+      fileURLToPath(moduleAt(import.meta, "full-disk-child.ts")),
+      source,
+      target,
+      disk,
+    ];
     const script = ["sh", "-c", 'mount -t tmpfs -o size=32m tmpfs "$5" && exec "$@"', "sh", ...child];
     const run = spawnSync("unshare", [...PRIVATE_MOUNTS, ...script], { encoding: "utf8", timeout: 120_000 });
     const expected = [

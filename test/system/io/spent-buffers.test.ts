@@ -1,7 +1,8 @@
 import { spawnSync } from "node:child_process";
 import t from "tap";
+import { moduleAt } from "../../framework/repository.ts";
 
-const MODULE = new URL("../../../src/system/io/spent-buffers.js", import.meta.url);
+const MODULE = moduleAt(import.meta, "../../../src/system/io/spent-buffers.ts");
 
 /** Runs in a new process, because V8's flags are global. The buffers are kept, so that V8's own collections do not matter. */
 function transfer(mebibytes: number) {

@@ -3,6 +3,7 @@ import t from "tap";
 import { SystemClock } from "../../../src/system/io/system-clock.ts";
 import { SystemRandom } from "../../../src/system/io/system-random.ts";
 import { pause, SystemTimers } from "../../../src/system/io/system-timers.ts";
+import { moduleAt } from "../../framework/repository.ts";
 
 t.test("a cancelled timer does not run, however often it is cancelled", async (t) => {
   const timers = new SystemTimers();
@@ -74,7 +75,7 @@ t.test("the wall clock ignores a faked Date", async (t) => {
 });
 
 t.test("under Bun, the wall clock comes from a context that the test runner does not fake", async (t) => {
-  const module = new URL("../../../src/system/io/system-clock.js", import.meta.url);
+  const module = moduleAt(import.meta, "../../../src/system/io/system-clock.ts");
   const script = `process.versions.bun = "1"; Date.now = () => 0;
     import("${module}").then(({ SystemClock }) => process.stdout.write(String(new SystemClock().wallMs())));`;
   t.ok(Number(execFileSync(process.execPath, ["-e", script], { encoding: "utf8" })) > 0);

@@ -9,6 +9,7 @@ import {
   openUdpNetwork,
   UdpNetwork,
 } from "../../../src/system/io/udp-network.ts";
+import { moduleAt } from "../../framework/repository.ts";
 
 async function pairOf(t: { teardown(action: () => void): unknown }, host: string): Promise<UdpNetwork[]> {
   const networks = [await openUdpNetwork({ host, port: 0 }), await openUdpNetwork({ host, port: 0 })];
@@ -225,7 +226,7 @@ const TWO_ADDRESSES = `
   import { execFileSync } from "node:child_process";
   import { createSocket } from "node:dgram";
   import { once } from "node:events";
-  import { openUdpNetwork } from ${JSON.stringify(new URL("../../../src/system/io/udp-network.js", import.meta.url))};
+  import { openUdpNetwork } from ${JSON.stringify(moduleAt(import.meta, "../../../src/system/io/udp-network.ts"))};
   const ip = (words) => execFileSync("ip", words.split(" "));
   ip("link set lo up");
   ip("address add 10.9.0.1/32 dev lo");

@@ -1,7 +1,8 @@
 import { spawnSync } from "node:child_process";
 import t from "tap";
+import { moduleAt } from "../../framework/repository.ts";
 
-const SIGNALS = new URL("../../../src/system/processes/signals.js", import.meta.url);
+const SIGNALS = moduleAt(import.meta, "../../../src/system/processes/signals.ts");
 
 t.test("a SIGTERM that arrives just before its listener is removed still ends the process", async (t) => {
   const program = `

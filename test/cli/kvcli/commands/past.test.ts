@@ -1,4 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process";
+import { join } from "node:path";
 import t from "tap";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
@@ -7,6 +8,7 @@ import { pause } from "../../../../src/system/io/system-timers.ts";
 import { sharedCluster } from "../../../framework/clusters/shared-cluster.ts";
 import { withClient } from "../../../framework/clusters/with-cluster.ts";
 import { FakeTerminal } from "../../../framework/processes/fake-terminal.ts";
+import { REPOSITORY } from "../../../framework/repository.ts";
 
 const cluster = await sharedCluster(1);
 const { kvcli } = cluster;
@@ -143,7 +145,7 @@ t.test("--at reads the forms of logs, and refuses a local time that occurs twice
   await store({ dated: "old" });
   const at = (time: string) => {
     const env = { ...process.env, KVD_ENDPOINTS: cluster.endpoints().join(","), TZ: "Europe/Berlin" };
-    const program = new URL("../../../../../bin/kvcli", import.meta.url).pathname;
+    const program = join(REPOSITORY, "bin/kvcli");
     return spawnSync(program, ["get", "dated", "--at", time, "--timeout", "30s"], { env, encoding: "utf8" });
   };
   t.match(at(`@${Date.now() / 1000}`), { status: 0, stdout: /old/ });

@@ -6,6 +6,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Worker } from "node:worker_threads";
 import t from "tap";
+import { moduleAt } from "../../../framework/repository.ts";
 import { tempDirectory } from "../../../framework/scope.ts";
 
 const HEAP_MB = 32;
@@ -17,7 +18,7 @@ const repeated = (length: number, make: (at: number) => string, separator = ""):
 async function outcomeOf(command: "import" | "apply", name: string, text: string): Promise<unknown> {
   const file = join(tempDirectory(t), name);
   writeFileSync(file, text);
-  const worker = new Worker(new URL("small-heap-worker.js", import.meta.url), {
+  const worker = new Worker(moduleAt(import.meta, "small-heap-worker.ts"), {
     workerData: { command, file },
     resourceLimits: { maxOldGenerationSizeMb: HEAP_MB, maxYoungGenerationSizeMb: 4 },
   });

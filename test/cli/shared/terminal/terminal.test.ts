@@ -1,6 +1,7 @@
 import { spawnSync } from "node:child_process";
 import t from "tap";
 import { keysOf } from "../../../../src/cli/shared/terminal/terminal.ts";
+import { moduleAt } from "../../../framework/repository.ts";
 
 t.test("a burst of input is split into keys", async (t) => {
   t.same(keysOf("q"), ["q"]);
@@ -21,7 +22,7 @@ t.test("a burst of input is split into keys", async (t) => {
 });
 
 t.test("a short write fails, but a reader that stops early and discarded output do not", async (t) => {
-  const module = new URL("../../../../src/cli/shared/terminal/terminal.js", import.meta.url);
+  const module = moduleAt(import.meta, "../../../../src/cli/shared/terminal/terminal.ts");
   const code = `import("${module}").then((m) => m.processTerminal("kvcli").out("x".repeat(300000)))`;
   const cwd = t.testdir();
   const shell = (line: string) =>

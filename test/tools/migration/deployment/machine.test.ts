@@ -5,9 +5,10 @@ import { Machine } from "../../../../src/tools/migration/deployment/machine.ts";
 import { directoryServices } from "../../../../src/tools/migration/deployment/services.ts";
 import { tlsSetupOf } from "../../../../src/tools/migration/deployment/tls-setup.ts";
 import { canMount, PRIVATE_MOUNTS } from "../../../framework/processes/private-mounts.ts";
+import { moduleAt } from "../../../framework/repository.ts";
 
-const MACHINE = new URL("../../../../src/tools/migration/deployment/machine.js", import.meta.url);
-const SERVICES = new URL("../../../../src/tools/migration/deployment/services.js", import.meta.url);
+const MACHINE = moduleAt(import.meta, "../../../../src/tools/migration/deployment/machine.ts");
+const SERVICES = moduleAt(import.meta, "../../../../src/tools/migration/deployment/services.ts");
 const skip = !canMount && "needs mount namespaces";
 
 t.test("the files of a mount point are set aside within it", { skip }, async (t) => {

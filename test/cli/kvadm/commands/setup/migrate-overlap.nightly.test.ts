@@ -12,13 +12,13 @@ import { directoryServices } from "../../../../../src/tools/migration/deployment
 import { EtcdCluster } from "../../../../framework/etcd/etcd-cluster.ts";
 import { isInstalled } from "../../../../framework/processes/processes.ts";
 import { type Ended, endOf, runProgram } from "../../../../framework/processes/programs.ts";
-import { REPOSITORY } from "../../../../framework/repository.ts";
+import { moduleAt, REPOSITORY } from "../../../../framework/repository.ts";
 import { until } from "../../../../framework/until.ts";
 
 const skip = !(isInstalled("etcd") && isInstalled("etcdctl")) && "needs etcd and etcdctl";
 const WAIT_MS = 120_000;
 const MEMBERS = [0, 1];
-const KILLER = new URL("kill-at-step.js", import.meta.url).href;
+const KILLER = moduleAt(import.meta, "kill-at-step.ts").href;
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-move-"));
 const plan = join(dir, "plan");

@@ -10,8 +10,9 @@ import t from "tap";
 import { programPath } from "../../../../../src/cli/kvadm/commands/trial/demo.ts";
 import { identify } from "../../../../../src/system/processes/process-identity.ts";
 import { DevCluster } from "../../../../../src/tools/dev/cluster.ts";
+import { REPOSITORY } from "../../../../framework/repository.ts";
 
-const KVADM = join(import.meta.dirname, "../../../../../../bin/kvadm");
+const KVADM = join(REPOSITORY, "bin/kvadm");
 
 interface Demo {
   readonly child: ChildProcessByStdio<null, Readable, Readable>;
