@@ -39,6 +39,7 @@ import {
   type OperatorRequest,
   OperatorRequests,
 } from "../operator/operator-requests.ts";
+import { ITERATION_MS } from "../reads/past-reads.ts";
 import { ReadVotes } from "../reads/read-votes.ts";
 import type { NodeBase } from "../replica/context.ts";
 import { CALLER_GONE, GatewayCall, GatewayPort } from "../replies/gateway-port.ts";
@@ -123,6 +124,8 @@ export class Router {
   readonly #operators = new Map<GroupId, OperatorRequests>();
   /** The root group's leader in the last iteration. */
   #leader: NodeId = NOBODY;
+  /** The time spent in this iteration on measuring reads. */
+  #measuringMs = 0;
 
   constructor(
     context: Context,
@@ -192,11 +195,7 @@ export class Router {
     if (forbidden !== undefined) return this.relay.refuse(origin, request, forbidden);
     const { command, storedCost } = parsed ?? this.#parse(request);
     const caller = call?.head.sender ? call.head : undefined;
-    // Measuring a read takes time, and matters only if requests have to wait.
-    const stored = this.admission.isFree ? undefined : this.#stateOf(request);
-    const cost = caller
-      ? proxiedCostOf(request, command?.operation, caller, stored)
-      : costOf(request, command?.operation, stored);
+    const cost = this.#costOf(request, command, caller);
     // A link without permissions is refused at once, and must not get the answer to its principal's write.
     const isStranger = rights !== undefined && rights.role === undefined;
     if (cost === undefined || isStranger || !("timeoutMs" in request) || !this.#isHere(request))
@@ -217,6 +216,22 @@ export class Router {
       deadlineMs: arrival.nowMs + WAITING_PART * request.timeoutMs,
     };
     if (this.admission.enter(job, arrival.nowMs)) this.#route(origin, request, rights, command);
+  }
+
+  /**
+   * Measuring a read matters only if requests have to wait. It can take milliseconds, so a burst of reads would block the node
+   * for seconds. Those that arrive once this iteration's time is spent are judged by their limits.
+   */
+  #costOf(request: Request, command: Command | undefined, caller: CallHead | undefined): number | undefined {
+    const { clock } = this.#context;
+    const stored =
+      this.admission.isFree || this.#measuringMs >= ITERATION_MS ? undefined : this.#stateOf(request);
+    const startMs = stored && clock.nowMs();
+    const cost = caller
+      ? proxiedCostOf(request, command?.operation, caller, stored)
+      : costOf(request, command?.operation, stored);
+    if (startMs !== undefined) this.#measuringMs += clock.nowMs() - startMs;
+    return cost;
   }
 
   #parse(request: Request): Parsed {
@@ -253,6 +268,7 @@ export class Router {
     const { leader } = this.#groups.home.consensus.view;
     if (leader !== this.#leader) this.tick();
     this.#leader = leader;
+    this.#measuringMs = 0;
     this.#authorizer.run();
     for (const [id, operator] of this.#operators) {
       operator.settle();

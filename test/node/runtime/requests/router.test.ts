@@ -54,6 +54,8 @@ class Bench {
   remote: Remote = { kind: "principal", id: "web", secret: VERIFIER };
   isLeading = true;
   nowMs = 0;
+  /** The group whose keys decide the cost of a read. */
+  stored: Group | undefined;
   readonly rights: LinkRights;
   readonly router: Router;
 
@@ -160,7 +162,7 @@ class Bench {
       answering: [],
       isCurrent: false,
       salvage: () => undefined,
-      get: () => undefined,
+      get: () => this.stored,
       defragmenter: { request: () => undefined, canAwait: true },
       wake: () => group,
     };
@@ -209,6 +211,23 @@ class Bench {
 
 const put = (key: string): Operation => ({ kind: "put", key: text(key), value: text("1"), previous: false });
 const isHarmless = ({ kind }: Request): boolean => kind === "ping" || kind === "cancel";
+
+t.test("a burst of queued reads is measured for only a few milliseconds in each iteration", async (t) => {
+  const bench = new Bench();
+  const sizesIn = () => {
+    bench.nowMs += 4;
+    return [2 ** 20];
+  };
+  bench.stored = { state: { sizesIn } } as unknown as Group;
+  const page = { start: text("app/"), end: text("app0"), limit: 1000, bytesMax: 2 ** 20, keysOnly: false };
+  for (const firstId of [1, 1001]) {
+    const startMs = bench.nowMs;
+    for (let id = firstId; id < firstId + 1000; id++)
+      bench.ask({ kind: "range", id, timeoutMs: 60_000, consistency: LINEARIZABLE, ...page });
+    t.equal(bench.nowMs - startMs, 12);
+    bench.router.run();
+  }
+});
 
 t.test("every request of a revoked principal is refused", async (t) => {
   const bench = new Bench();
