@@ -103,7 +103,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
         outside: ["ws", "proxy-from-env", "node:http", "node:https", "node:tls"],
       },
       "src/system/io/spent-buffers.ts": { parts: [], outside: ["node:v8"] },
-      "src/system/io/system-timers.ts": { parts: [], outside: ["node:fs"] },
+      "src/system/io/system-timers.ts": { parts: ["calls"], outside: ["node:fs"] },
       "src/system/io/udp-network.ts": { parts: [], outside: ["node:events", "node:os"] },
       "src/system/io/unfragmented-bytes.ts": { parts: [], outside: ["node:fs"] },
     },

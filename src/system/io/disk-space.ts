@@ -1,8 +1,7 @@
 import { createHash } from "node:crypto";
-import { existsSync, openSync, readdirSync, readFileSync, statfsSync, statSync } from "node:fs";
+import { closeSync, existsSync, openSync, readdirSync, readFileSync, statfsSync, statSync } from "node:fs";
 import type { MetricEntry } from "../../core/base/metrics.ts";
 import type { DiskSpace, FileSystemSpace } from "../../core/base/seams.ts";
-import { closing } from "../files/descriptors.ts";
 
 /** Space available to this process on a directory's file system. */
 export function diskSpace(directory: string): FileSystemSpace {
@@ -70,11 +69,15 @@ export function diskIdOf(directory: string): number {
 
 /** stat(2) reports a separate device for each btrfs subvolume and ZFS dataset, so this uses the mount. */
 function deviceOf(directory: string): string {
-  using file = closing(openSync(directory, "r"));
-  const id = /^mnt_id:\s*(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${file.fd}`, "utf8"))?.[1];
-  const mounts = readFileSync("/proc/self/mountinfo", "utf8").split("\n");
-  const mount = mounts.find((line) => line.startsWith(`${id} `)) ?? "";
-  return / - (zfs [^/ ]+)/.exec(mount)?.[1] ?? mount.split(" ")[2] ?? `${statSync(directory).dev}`;
+  const file = openSync(directory, "r");
+  try {
+    const id = /^mnt_id:\s*(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${file}`, "utf8"))?.[1];
+    const mounts = readFileSync("/proc/self/mountinfo", "utf8").split("\n");
+    const mount = mounts.find((line) => line.startsWith(`${id} `)) ?? "";
+    return / - (zfs [^/ ]+)/.exec(mount)?.[1] ?? mount.split(" ")[2] ?? `${statSync(directory).dev}`;
+  } finally {
+    closeSync(file);
+  }
 }
 
 function sizeOf(file: string): number {

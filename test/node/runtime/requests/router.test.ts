@@ -219,6 +219,7 @@ t.test("a burst of queued reads is measured for only a few milliseconds in each 
     return [2 ** 20];
   };
   bench.stored = { state: { sizesIn } } as unknown as Group;
+  t.capture(bench.router, "tick");
   const page = { start: text("app/"), end: text("app0"), limit: 1000, bytesMax: 2 ** 20, keysOnly: false };
   for (const firstId of [1, 1001]) {
     const startMs = bench.nowMs;
