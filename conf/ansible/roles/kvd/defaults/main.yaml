@@ -1,4 +1,4 @@
-# docs/guides/automate.md describes these variables, as well as kvd_package, kvd_settings, kvd_name and kvd_address.
+# docs/reference/automation.md describes these variables, as well as kvd_package, kvd_settings, kvd_name and kvd_address.
 kvd_group: kvd
 kvd_secrets: "{{ inventory_dir }}/prod"
 kvd_tries: 30
