@@ -5,20 +5,22 @@ type Callable = (...args: never[]) => unknown;
 const restorers: (() => void)[] = [];
 
 /** Set while `declarationsOf` runs. */
-let declarations: RegExp[] | undefined;
+let declarations: string[] | undefined;
 
-/** Matches the source that declares each class or function which `apply` would override. Nothing is overridden. */
-export function declarationsOf(apply: () => void): readonly RegExp[] {
-  const found: RegExp[] = [];
+/** Patterns for the source that declares each class or function which `apply` would override. It is not overridden. */
+export function declarationsOf(apply: () => void): readonly string[] {
+  const found: string[] = [];
   declarations = found;
   apply();
   declarations = undefined;
   return found;
 }
 
-function declarationOf(owner: object, name: string): RegExp {
-  const className = (owner as { readonly constructor?: { readonly name: string } }).constructor?.name;
-  return new RegExp(className === undefined ? `function\\*? ${name}\\b` : `class ${className}\\b`);
+/** `owner` is a class, a prototype or a module, which has no constructor. */
+function declarationOf(owner: object, name: string): string {
+  const type =
+    typeof owner === "function" ? owner : (owner.constructor as typeof owner.constructor | undefined);
+  return type === undefined ? `function\\*? ${name}\\b` : `class ${type.name}\\b`;
 }
 
 /** Undoes all overrides in this process. */

@@ -12,10 +12,15 @@ t.test("an edited file selects the mutants that override it, or that it has to n
   t.same(namesOf("src/core/base/version.ts"), []);
 });
 
-t.test("every mutant belongs to a source file", async (t) => {
+t.test("every mutant belongs to a source file, except those that replace no function of kvd", async (t) => {
   const selected = namesOf(...globSync("src/**/*.ts", { cwd: REPOSITORY }));
   t.same(
     MUTANTS.map(({ name }) => name).filter((name) => !selected.includes(name)),
-    [],
+    [
+      "failed-process-lives-on",
+      "backup-variables-unchecked",
+      "members-lack-forward-secrecy",
+      "clients-lack-forward-secrecy",
+    ],
   );
 });

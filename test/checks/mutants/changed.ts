@@ -1,8 +1,8 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { declarationsOf } from "../../framework/override.ts";
-import { REPOSITORY } from "../../framework/repository.ts";
+import { fileURLToPath } from "node:url";
+import { moduleAt, REPOSITORY } from "../../framework/repository.ts";
 import type { Mutant } from "./mutant.ts";
 
 /** The files that differ from a commit, as paths from the root of the checkout. */
@@ -16,9 +16,14 @@ export function mutantsOf(mutants: readonly Mutant[], files: readonly string[]):
   const sources = files
     .filter((file) => file.startsWith("src/"))
     .map((file) => readFileSync(join(REPOSITORY, file), "utf8"));
+  const program = fileURLToPath(moduleAt(import.meta, "declarations.ts"));
+  const declarations: Record<string, string[]> = JSON.parse(
+    execFileSync(process.execPath, [program], { encoding: "utf8" }),
+  );
+  const isEdited = (declaration: RegExp): boolean => sources.some((source) => declaration.test(source));
   return mutants.filter(
-    ({ apply, detectors }) =>
+    ({ name, detectors }) =>
       detectors.some((one) => one.kind === "test" && files.includes(`test/${one.file}.test.ts`)) ||
-      declarationsOf(apply).some((declaration) => sources.some((source) => declaration.test(source))),
+      declarations[name]?.some((pattern) => isEdited(new RegExp(pattern))),
   );
 }
