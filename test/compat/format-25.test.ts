@@ -17,16 +17,14 @@ t.test("all that 0.12.0 stored opens whole", { timeout: 300_000 }, (t) =>
     async checkMore(t, { client, withKey }) {
       await client.put("undo/session", "", { ttlMs: 600_000 });
       const { revision } = await client.put("undo/config", "");
-      const undo = async (options = "") => {
-        await client.deleteRange({ prefix: "undo/" });
-        return withKey("admin")(KVCLI, `restore --prefix undo/ --rev ${revision} --yes${options}`);
-      };
-      t.match(
-        await undo(),
-        { status: 2, stderr: /lacks its TTL; add --assume-no-ttl/ },
-        "the upgrade is not finished",
-      );
-      t.match(await undo(" --assume-no-ttl"), { status: 0, stdout: /restored: 2 put/ });
+      await client.deleteRange({ prefix: "undo/" });
+      const restore = (line: string) => withKey("admin")(KVCLI, `restore ${line} --yes`);
+      t.match(await restore(`--prefix undo/ --rev ${revision}`), { status: 0, stdout: /restored: 2 put/ });
+      t.ok((await client.get("undo/session")).timeLeftMs, "a new delete records the TTL");
+      const old = "--prefix gone/ --at 2027-01-05T11:54:49Z";
+      t.match(await restore(old), { status: 2, stderr: /lacks its TTL; add --assume-no-ttl/ });
+      t.match(await restore(`${old} --assume-no-ttl`), { status: 0, stdout: /restored: 1 put/ });
+      await client.deleteRange({ prefix: "gone/" });
       await client.deleteRange({ prefix: "undo/" });
       t.match(await withKey("former")(KVADM, "key ls"), { stdout: /^$/, stderr: /revoked/ });
     },
