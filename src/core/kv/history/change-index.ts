@@ -71,8 +71,13 @@ export class ChangeIndex {
     this.#bytesMax = bytesMax;
   }
 
-  /** The key's change at this revision, if there is one. */
-  at(key: Uint8Array, revision: number, budget?: WorkBudget): ChangeRecord | undefined {
+  /** The key's change at this revision, if there is one. A search in a large revision ends before the part that `pausesAt` names. */
+  at(
+    key: Uint8Array,
+    revision: number,
+    budget?: WorkBudget,
+    pausesAt?: (part: number) => boolean,
+  ): ChangeRecord | undefined {
     const copy = this.#copies.find((one) => one.revision === revision);
     const near = copy && findEvent(copy.body, key, revision);
     if (near?.revision === revision) {
@@ -82,7 +87,12 @@ export class ChangeIndex {
     // Most revisions have one row, and need no index.
     const found =
       (this.#scans.has(revision) ? undefined : this.#read(key, revision, { revision, part: 0 }, budget)) ??
-      this.#search(key, revision, ({ next }) => next.revision > revision, budget);
+      this.#search(
+        key,
+        revision,
+        ({ next }) => next.revision > revision || pausesAt?.(next.part) === true,
+        budget,
+      );
     return found?.revision === revision ? found : undefined;
   }
 

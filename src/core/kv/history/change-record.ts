@@ -60,6 +60,8 @@ export interface EventReader {
    * `compacted`. It carries its effective revision and time, which may be earlier.
    */
   at(key: Uint8Array, revision: number, budget?: WorkBudget): ChangeRecord;
+  /** Like `at`, but undefined if the budget runs out in a large revision. Call it again with the same cursor. */
+  seek(key: Uint8Array, revision: number, budget: WorkBudget, cursor: SeekCursor): ChangeRecord | undefined;
   /**
    * The key's first change above `revision`, as it is stored, if a forward scan has reached it. The scan is shared by all
    * keys, and this call advances it by about `work`. It may also never report the change.
@@ -74,6 +76,11 @@ export interface EventReader {
   newest(key: Uint8Array): number;
   /** Undefined if the change has no author or the name is no longer retained. */
   authorOf(change: ChangeRecord): Author | undefined;
+}
+
+/** How far a `seek` has come. Each call gets further, even if other reads have evicted its scan from the cache. */
+export interface SeekCursor {
+  part: number;
 }
 
 /** Returns the change with its effective revision and time. */

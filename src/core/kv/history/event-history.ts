@@ -20,7 +20,7 @@ import type { KeyRecord } from "../key-record.ts";
 import type { AppliedState } from "../state.ts";
 import type { Author, Authors } from "./authors.ts";
 import { ChangeIndex, SEEK_COST } from "./change-index.ts";
-import type { ChangeRecord, ChangeRow, EventReader } from "./change-record.ts";
+import type { ChangeRecord, ChangeRow, EventReader, SeekCursor } from "./change-record.ts";
 import { asInEffect, replacesRecord, touchedKey } from "./change-record.ts";
 import { firstChangeFrom } from "./revision-at.ts";
 import type { WorkBudget } from "./work-budget.ts";
@@ -85,12 +85,18 @@ export class EventHistory implements EventReader {
   }
 
   at(key: Uint8Array, revision: number, budget?: WorkBudget): ChangeRecord {
-    assert(revision > this.compacted, "compacted revisions are never read");
-    const change = present(
-      this.#index.at(key, revision, budget),
-      "I18: a key's history reaches back to the compacted revision",
-    );
-    return change.effectiveRevision === undefined ? change : asInEffect(this.#withTime(change));
+    return this.#found(revision, this.#index.at(key, revision, budget));
+  }
+
+  seek(key: Uint8Array, revision: number, budget: WorkBudget, cursor: SeekCursor): ChangeRecord | undefined {
+    const reached = cursor.part;
+    const change = this.#index.at(key, revision, budget, (part) => {
+      if (budget.isSpent && part > reached) cursor.part = part;
+      return cursor.part > reached;
+    });
+    if (change === undefined && cursor.part > reached) return undefined;
+    cursor.part = 0;
+    return this.#found(revision, change);
   }
 
   firstAfter(key: Uint8Array, revision: number, work: number, budget: WorkBudget): ChangeRecord | undefined {
@@ -121,6 +127,12 @@ export class EventHistory implements EventReader {
 
   authorOf({ author }: ChangeRecord): Author | undefined {
     return author === undefined ? undefined : this.#marks.authors.named(author);
+  }
+
+  #found(revision: number, found: ChangeRecord | undefined): ChangeRecord {
+    assert(revision > this.compacted, "compacted revisions are never read");
+    const change = present(found, "I18: a key's history reaches back to the compacted revision");
+    return change.effectiveRevision === undefined ? change : asInEffect(this.#withTime(change));
   }
 
   /** A compacted delete gets the oldest timestamp in the history. */

@@ -24,6 +24,7 @@ export class NextChange {
   readonly #events: EventReader;
   readonly #key: Uint8Array;
   readonly #revision: number;
+  readonly #cursor = { part: 0 };
   /** The key's earliest known change above the revision, as stored. Undefined before the first step. */
   #earliest: number | undefined;
 
@@ -42,7 +43,8 @@ export class NextChange {
     let first = events.firstAfter(key, revision, 0, budget);
     while (first === undefined) {
       const { spent } = budget;
-      const change = events.at(key, stored, budget);
+      const change = events.seek(key, stored, budget, this.#cursor);
+      if (change === undefined) return undefined;
       if (change.previousRevision <= revision) return this.#standing(change, stored);
       this.#earliest = stored = change.previousRevision;
       first = events.firstAfter(

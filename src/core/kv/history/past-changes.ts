@@ -7,6 +7,7 @@ export class PastChanges {
   readonly #events: EventReader;
   readonly #key: Uint8Array;
   readonly #first: NextChange;
+  readonly #cursor = { part: 0 };
   /** The revision of the next change; undefined until the first one is found. */
   #revision: number | undefined;
 
@@ -24,7 +25,8 @@ export class PastChanges {
     if (this.#revision === undefined) return false;
     while (this.#revision > compacted) {
       if (budget.isSpent) return false;
-      const event = this.#events.at(this.#key, this.#revision, budget);
+      const event = this.#events.seek(this.#key, this.#revision, budget, this.#cursor);
+      if (event === undefined) return false;
       if (event.revision <= compacted || !take(event)) return true;
       this.#revision = event.previousRevision;
     }

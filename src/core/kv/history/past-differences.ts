@@ -64,6 +64,7 @@ export class PastDifferences {
   readonly #query: DifferencesQuery;
   readonly #bounds: Bounds;
   readonly #differences: KeyDifference[] = [];
+  readonly #cursor = { part: 0 };
   /** All keys before this one have been processed. */
   #start: Uint8Array;
   /** The searches for the key at `#start`, while they are in progress. */
@@ -120,7 +121,8 @@ export class PastDifferences {
       const last = { key, revision: lastRevision, record: after.record, previousRevision: 0 };
       return after.record === undefined ? "done" : this.#add(last, ABSENT, budget);
     }
-    const last = events.at(key, lastRevision, budget);
+    const last = events.seek(key, lastRevision, budget, this.#cursor);
+    if (last === undefined) return undefined;
     if (last.revision <= since) return "done";
     if (since === 0) return this.#add(last, ABSENT, budget);
     if (last.previousRevision <= since) {

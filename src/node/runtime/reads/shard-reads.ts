@@ -62,6 +62,7 @@ export function changesSinceArrival(
     events: (from) => events.events(from),
     rows: (from, part) => events.rows(from, part),
     at: (key, revision, budget) => events.at(key, revision, budget),
+    seek: (key, revision, budget, cursor) => events.seek(key, revision, budget, cursor),
     firstAfter: (key, revision, work, budget) => events.firstAfter(key, revision, work, budget),
     replacedBy: (change, budget) => events.replacedBy(change, budget),
     newest: (key) => events.newest(key),

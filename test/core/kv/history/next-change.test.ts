@@ -130,3 +130,30 @@ t.test("the number of versions does not matter either if the keys outgrow the in
   };
   for (const stride of [1, 113]) t.same(costs(40, stride), costs(20, stride), "two lists and a get");
 });
+
+t.test("a key is found in a large revision in steps, even if another search evicts its scan", async (t) => {
+  const recorded = new Recorded();
+  const keysOf = (prefix: string) => Array.from({ length: 5000 }, (_, index) => `${prefix}${10_000 + index}`);
+  for (const prefix of ["a", "b"])
+    recorded.apply([putAll(Object.fromEntries(keysOf(prefix).map((key) => [key, "x"])))]);
+  const run = (search: NextChange) => {
+    const budget = new WorkBudget(new Bound(100));
+    return { found: search.run(budget), spent: budget.spent };
+  };
+  const search = new NextChange(recorded.events, text("b14999"), 0);
+  const steps = [run(search)];
+  while (steps.at(-1)?.found === undefined) steps.push(run(search));
+  t.ok(Math.max(...steps.map(({ spent }) => spent)) < 2500, "no step reads half of the revision");
+
+  const small = new EventHistory(
+    recorded.state,
+    { revision: 2, compacted: 0, authors: { named: () => undefined } },
+    {
+      ...BOUNDS,
+      changeIndexBytes: new Bound(1),
+    },
+  );
+  let rivals = ["a14999", "b14999"].map((key) => new NextChange(small, text(key), 0));
+  for (let turn = 0; turn < 500; turn++) rivals = rivals.filter((rival) => run(rival).found === undefined);
+  t.equal(rivals.length, 0);
+});

@@ -67,6 +67,10 @@ export class EventLog implements EventReader {
     return found;
   }
 
+  seek(key: Uint8Array, revision: number): ChangeRecord {
+    return this.at(key, revision);
+  }
+
   firstAfter(): undefined {
     return undefined;
   }
