@@ -188,6 +188,8 @@ export interface ChangeReader {
   knownRecords?(start: Uint8Array, end: Uint8Array | undefined): KnownKeys<KeyRecord>;
   /** The size of a key's value, or slightly more. It does not allocate or verify the value. */
   valueBytes?(key: Uint8Array): number;
+  /** The same for each key in [start, end). Damage can hide a key, so use it only for estimates. */
+  valueSizes?(start: Uint8Array, end: Uint8Array | undefined): Iterable<readonly [Uint8Array, number]>;
   /** Counts the first keys of an interval on disk, without reading them. */
   countStored?(interval: KeyInterval, keysMax: number): StoredCount | undefined;
   /** Rows of revision `from` and later, ascending. Those of `from` below `part` may be left out. Consume it within the iteration. */

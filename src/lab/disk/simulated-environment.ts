@@ -67,8 +67,8 @@ export class SimulatedEnvironment implements Environment {
     for (const row of this.#within(table, bounds, transaction)) if (passed++ >= offset) yield copyOf(row);
   }
 
-  *keys(table: string, bounds: RangeBounds): Generator<Uint8Array> {
-    for (const { key } of this.#within(table, bounds)) yield newCopy(key);
+  *keys(table: string, bounds: RangeBounds, transaction?: ReadTransaction): Generator<Uint8Array> {
+    for (const { key } of this.#within(table, bounds, transaction)) yield newCopy(key);
   }
 
   rowUpTo(table: string, key: Uint8Array, transaction: ReadTransaction): Row | undefined {

@@ -109,7 +109,7 @@ export interface Environment {
     offset?: number,
   ): Generator<Row>;
   /** Like `range`, but returns only the keys. */
-  keys(table: string, bounds: RangeBounds): Generator<Uint8Array>;
+  keys(table: string, bounds: RangeBounds, transaction?: ReadTransaction): Generator<Uint8Array>;
   /** The row with `key`, or else the row just before the position where the search ends. */
   rowUpTo(table: string, key: Uint8Array, transaction: ReadTransaction): Row | undefined;
   /** The highest key of the table; undefined when it is empty. */

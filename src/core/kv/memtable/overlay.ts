@@ -159,6 +159,12 @@ export class Overlay implements AppliedState, Scanner {
     return this.#base.valueBytes?.(key) ?? this.#base.get(key)?.value.length ?? 0;
   }
 
+  /** A key whose delete is not on disk yet has size 0, as in `scanHeads`. */
+  valueSizes(start: Uint8Array, end: Uint8Array | undefined): Items<number> {
+    const sizeOf = (row: PackedKeyRow) => row.inPlace().record?.value.length ?? 0;
+    return this.#merged(this.#base.valueSizes?.(start, end) ?? [], { start, end }, sizeOf);
+  }
+
   range(start: Uint8Array, end: Uint8Array | undefined): Items<KeyRecord> {
     return this.#merged(this.#base.range(start, end), { start, end }, ({ record }) => record);
   }

@@ -184,6 +184,8 @@ export class Router {
     { bytes, call }: { bytes: number; call?: GatewayCall },
     parsed?: Parsed,
   ): void {
+    if (call !== undefined && this.#mustWaitForMeasuring(call, arrival.nowMs))
+      return this.gateway.hold(call, arrival.nowMs);
     this.#context.counters.addRequest(request.kind);
     const principal = this.#principalOf(arrival, request);
     const origin = this.#originOf(arrival, request, this.#count(arrival, request, principal, bytes), {
@@ -218,20 +220,26 @@ export class Router {
     if (this.admission.enter(job, arrival.nowMs)) this.#route(origin, request, rights, command);
   }
 
-  /**
-   * Measuring a read matters only if requests have to wait. It can take milliseconds, so a burst of reads would block the node
-   * for seconds. Those that arrive once this iteration's time is spent are judged by their limits.
-   */
+  /** Measuring a read matters only if requests have to wait. */
   #costOf(request: Request, command: Command | undefined, caller: CallHead | undefined): number | undefined {
     const { clock } = this.#context;
-    const stored =
-      this.admission.isFree || this.#measuringMs >= ITERATION_MS ? undefined : this.#stateOf(request);
+    const stored = this.admission.isFree ? undefined : this.#stateOf(request);
     const startMs = stored && clock.nowMs();
     const cost = caller
       ? proxiedCostOf(request, command?.operation, caller, stored)
       : costOf(request, command?.operation, stored);
     if (startMs !== undefined) this.#measuringMs += clock.nowMs() - startMs;
     return cost;
+  }
+
+  /**
+   * Measuring a list can take a millisecond, and a gateway delivers thousands at once. Once this iteration's time is spent,
+   * those that may be large wait for a later one. Datagrams need no such wait, because an iteration takes only a few.
+   */
+  #mustWaitForMeasuring({ request, head, deadlineMs, isFinal }: GatewayCall, nowMs: number): boolean {
+    if (this.#measuringMs < ITERATION_MS || isFinal || nowMs >= deadlineMs) return false;
+    const isList = request.kind === "range" || request.kind === "floor";
+    return isList && (proxiedCostOf(request, undefined, head) ?? 0) >= WALK_COST;
   }
 
   #parse(request: Request): Parsed {

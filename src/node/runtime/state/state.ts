@@ -9,7 +9,6 @@ import type { Batch } from "../../../core/kv/command.ts";
 import { keysOfOperation } from "../../../core/kv/command.ts";
 import type { EventReader } from "../../../core/kv/history/change-record.ts";
 import { EventHistory } from "../../../core/kv/history/event-history.ts";
-import { isTombstone } from "../../../core/kv/history/known-keys.ts";
 import type { KeyInterval } from "../../../core/kv/key-record.ts";
 import { type AppliedSlot, Machine } from "../../../core/kv/machine.ts";
 import { Overlay } from "../../../core/kv/memtable/overlay.ts";
@@ -127,8 +126,7 @@ export class State {
   /** The size of each key of an interval, with its value. The interval may not be validated yet either. */
   *sizesIn({ start, end }: KeyInterval): Iterable<number> {
     if (invalidIntervalReason(start, end) !== undefined || this.#isIdle()) return;
-    for (const [key, head] of this.#loaded.overlay.scanHeads(start, end))
-      yield key.length + (isTombstone(head) ? 0 : (head.value?.length ?? this.sizeOf(key)));
+    for (const [key, bytes] of this.#loaded.overlay.valueSizes(start, end)) yield key.length + bytes;
   }
 
   /** The retained history of key changes. */

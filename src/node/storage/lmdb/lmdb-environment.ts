@@ -189,8 +189,8 @@ export class LmdbEnvironment implements Environment {
     return row && this.#whole(table, row, transaction);
   }
 
-  *keys(table: string, bounds: RangeBounds): Generator<Uint8Array> {
-    yield* this.#table(table).getKeys({ ...bounds });
+  *keys(table: string, bounds: RangeBounds, transaction?: ReadTransaction): Generator<Uint8Array> {
+    yield* this.#table(table).getKeys({ ...bounds, ...(transaction && { transaction }) });
   }
 
   lastKey(table: string): Uint8Array | undefined {

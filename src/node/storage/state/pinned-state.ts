@@ -179,6 +179,11 @@ export class PinnedState implements AppliedState {
     return record === undefined ? 0 : this.references.valueBytes(rowKey, record);
   }
 
+  *valueSizes(start: Uint8Array, end: Uint8Array | undefined): Generator<readonly [Uint8Array, number]> {
+    const rowKeys = this.#environment.keys("keys", this.#within(start, end), this.#snapshot);
+    for (const key of this.#guarded(rowKeys.map(readUserKey))) yield [key, this.valueBytes(key)];
+  }
+
   *range(start: Uint8Array, end: Uint8Array | undefined): Generator<readonly [Uint8Array, KeyRecord]> {
     for (const row of this.#rows("keys", this.#within(start, end))) {
       yield [readUserKey(row.key), this.references.resolve(row.key, row.value)];
@@ -304,10 +309,14 @@ export class PinnedState implements AppliedState {
     this.#expectOrder(!isDue);
   }
 
-  *#rowsIn(table: RowTable, bounds: Partial<RangeBounds>, offset = 0): Generator<Row> {
+  #rowsIn(table: RowTable, bounds: Partial<RangeBounds>, offset = 0): Generator<Row> {
+    return this.#guarded(this.#environment.range(table, bounds, this.#snapshot, offset));
+  }
+
+  *#guarded<Item>(items: Iterable<Item>): Generator<Item> {
     try {
       // Errors thrown in the caller's loop are not caught here; they only close the range.
-      yield* this.#environment.range(table, bounds, this.#snapshot, offset);
+      yield* items;
     } catch (error) {
       this.#damaged("it cannot be read", error);
     }

@@ -7,6 +7,7 @@ import type { Remote } from "../../../../src/core/transport/handshake/keyring.ts
 import type { LinkId } from "../../../../src/core/transport/service.ts";
 import { decodeReply, decodeRequest, encodeRequest } from "../../../../src/core/wire/client-codec.ts";
 import { encodeCommand } from "../../../../src/core/wire/commands/command-codec.ts";
+import { encodeCallHead } from "../../../../src/core/wire/port-codec.ts";
 import type { ReplyBody } from "../../../../src/core/wire/reply-messages.ts";
 import type { Request } from "../../../../src/core/wire/request-messages.ts";
 import { LINEARIZABLE } from "../../../../src/core/wire/request-messages.ts";
@@ -21,6 +22,7 @@ import { Replies } from "../../../../src/node/runtime/replies/replies.ts";
 import { Relay } from "../../../../src/node/runtime/requests/relay.ts";
 import { Router } from "../../../../src/node/runtime/requests/router.ts";
 import type { EncodedCommand } from "../../../../src/node/runtime/writes/encoded-command.ts";
+import { MemoryLevels } from "../../../../src/node/runtime/writes/memory-levels.ts";
 import { SystemCrypto } from "../../../../src/system/io/system-crypto.ts";
 import { fc } from "../../../framework/fast-check.ts";
 import { request as anyRequest } from "../../../framework/fixtures/arbitraries.ts";
@@ -154,6 +156,9 @@ class Bench {
       replies,
       consensus: group.consensus,
       options: {},
+      alarms: { clear: note("clear"), raise: note("raise") },
+      resultLevels: new MemoryLevels(),
+      expiryLevels: new MemoryLevels(),
     });
     const groups = {
       home: group,
@@ -212,23 +217,51 @@ class Bench {
 const put = (key: string): Operation => ({ kind: "put", key: text(key), value: text("1"), previous: false });
 const isHarmless = ({ kind }: Request): boolean => kind === "ping" || kind === "cancel";
 
-t.test("a burst of queued reads is measured for only a few milliseconds in each iteration", async (t) => {
-  const bench = new Bench();
-  const sizesIn = () => {
-    bench.nowMs += 4;
-    return [2 ** 20];
-  };
-  bench.stored = { state: { sizesIn } } as unknown as Group;
-  t.capture(bench.router, "tick");
-  const page = { start: text("app/"), end: text("app0"), limit: 1000, bytesMax: 2 ** 20, keysOnly: false };
-  for (const firstId of [1, 1001]) {
-    const startMs = bench.nowMs;
-    for (let id = firstId; id < firstId + 1000; id++)
-      bench.ask({ kind: "range", id, timeoutMs: 60_000, consistency: LINEARIZABLE, ...page });
-    t.equal(bench.nowMs - startMs, 12);
-    bench.router.run();
-  }
-});
+t.test(
+  "a burst of lists is measured over several iterations, and its small one is not taken for large",
+  async (t) => {
+    const bench = new Bench();
+    const sizesIn = ({ start }: { start: Uint8Array }) => {
+      bench.nowMs += 4;
+      return [start.at(-1) === 0 ? 10 : 2 ** 20];
+    };
+    bench.stored = { state: { sizesIn } } as unknown as Group;
+    const entered = t.capture(bench.router.admission, "enter", bench.router.admission.enter);
+    const pages = { success: [], failure: [] };
+    const head = encodeCallHead({
+      timeoutMs: 60_000,
+      sender: "web",
+      connection: 1,
+      forEtcd: false,
+      pages,
+      resultBytesMax: 0,
+    });
+    const page = {
+      end: text("app0"),
+      limit: 1000,
+      bytesMax: 2 ** 20,
+      keysOnly: false,
+      consistency: LINEARIZABLE,
+    };
+    for (let id = 1; id <= 500; id++) {
+      const start = text(id === 400 ? "app/\0" : "app/");
+      bench.router.onCall(
+        Buffer.concat([head, encodeRequest({ kind: "range", id, timeoutMs: 60_000, start, ...page })]),
+      );
+    }
+    t.equal(bench.nowMs, 12);
+    for (let tick = 0; tick < 200; tick++) {
+      bench.router.run();
+      bench.router.tick();
+    }
+    const jobs = entered.calls.map(({ args: [job] }) => job);
+    t.equal(jobs.length, 500);
+    t.same(
+      jobs.filter((job) => !job.isLargeRead).map((job) => job.request.id),
+      [400],
+    );
+  },
+);
 
 t.test("every request of a revoked principal is refused", async (t) => {
   const bench = new Bench();

@@ -258,3 +258,14 @@ t.test("a stopped node's rows are whole records, and a damaged value is noticed"
   t.throws(() => again.state(ROOT_GROUP).get(text("k1")), /missing or damaged/);
   await again.close();
 });
+
+t.test("the sizes of a range's values are known in the history and after a compaction", async (t) => {
+  const { storage, state, write } = await setUp(t);
+  await write(put(1, 10), put(2, 300_000), put(3, 50_000), put(4, 10));
+  const kilobytes = () =>
+    [...(state.valueSizes?.(text("k1"), text("k4")) ?? [])].map(([, bytes]) => Math.round(bytes / 1000));
+  t.same(kilobytes(), [0, 300, 50]);
+  await write({ kind: "compact", revision: 4 });
+  t.same(kilobytes(), [0, 300, 50]);
+  await storage.close();
+});
