@@ -43,6 +43,8 @@ export interface KnownNode {
   /** The last root group applied slot that the node reported, and the latest attempt ID at that time. */
   applied: Slot;
   repliedAfterId: number;
+  /** Whether its last reply named no leader of the root group. It would hold a long poll without learning of any change. */
+  isLeaderless: boolean;
   /** Attempts in flight to this node. `longPolls` counts those that the node may hold open. */
   outstanding: number;
   longPolls: number;
@@ -115,6 +117,7 @@ export class Directory {
       phase: { kind: "closed", notBeforeMs: this.#onlySeeds ? Number.POSITIVE_INFINITY : 0 },
       applied: 0 as Slot,
       repliedAfterId: 0,
+      isLeaderless: false,
       outstanding: 0,
       longPolls: 0,
       quietSinceMs: 0,
@@ -176,6 +179,7 @@ export class Directory {
   /** Updates the group's leader from a reply sent by `node`. */
   learnLeader(group: GroupId, { leader, servedBy }: Reply, node: KnownNode): void {
     const known = this.leaderOf(group);
+    if (group === ROOT_GROUP) node.isLeaderless = leader === undefined;
     if (leader === undefined) {
       if (known === node) this.setLeader(group, undefined);
     } else if (leader.name === servedBy) {
@@ -210,6 +214,14 @@ export class Directory {
       default:
         return unreachable(target);
     }
+  }
+
+  /** Like `choose`, but prefers a node that knows a leader. */
+  chooseForLongPoll(target: Target, avoid: KnownNode | undefined, nowMs: number, group = ROOT_GROUP): Choice {
+    let choice = this.choose(target, avoid, nowMs, group);
+    for (let left = this.#nodes.size; left > 0 && choice.kind === "send" && choice.node.isLeaderless; left--)
+      choice = this.choose(target, avoid, nowMs, group);
+    return choice;
   }
 
   /**

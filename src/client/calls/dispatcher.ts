@@ -228,7 +228,9 @@ export class Dispatcher implements Calls, LinksHandler {
     const isFirstToLeader = mayUseFollower && target.kind === "leader" && call.avoid === undefined;
     const via = isFirstToLeader ? this.#shortcuts.take(call.group, nowMs) : undefined;
     if (via?.phase.kind === "up") return this.#send(call, via, via.phase.link, nowMs);
-    const choice = this.directory.choose(target, call.avoid, nowMs, call.group);
+    const choice = call.options.waitMs
+      ? this.directory.chooseForLongPoll(target, call.avoid, nowMs, call.group)
+      : this.directory.choose(target, call.avoid, nowMs, call.group);
     switch (choice.kind) {
       case "send":
         this.#send(call, choice.node, choice.link, nowMs);
