@@ -92,20 +92,6 @@ function recordAnswer({ key, revision, consistency }: GetRequest, source: PastAn
   };
 }
 
-/** A page of the current revision that is too long for one step. */
-export function longPageAnswer(
-  request: Extract<ReadRequest, { kind: "range" }>,
-  source: PastAnswerSource,
-): PastAnswer {
-  const page = rangeAnswer({ ...request, revision: source.events.revision }, source);
-  return {
-    run: (budget) => {
-      const body = page.run(budget);
-      return body?.kind === "failure" ? failed(OVERTAKEN) : body;
-    },
-  };
-}
-
 function rangeAnswer(request: RangeRequest, source: PastAnswerSource): PastAnswer {
   const { revision, consistency } = request;
   const state = request.keysOnly ? withoutValues(source.state, source.machine.expiries) : source.state;

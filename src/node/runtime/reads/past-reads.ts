@@ -23,7 +23,7 @@ export interface PastRead {
   /** The freshness at the start of the read. It stays valid, because history is immutable. */
   readonly freshness: Freshness;
   readonly past: PastAnswer;
-  /** The slot and revision that the reply names, if it shows a state that was current. See `readsPresent`. */
+  /** See `readsPresent`. */
   head?: ReplyHead;
 }
 

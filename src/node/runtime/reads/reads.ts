@@ -12,15 +12,9 @@ import type { GroupBase } from "../replica/context.ts";
 import type { Origin, Replies } from "../replies/replies.ts";
 import { awaitsSteps } from "./hidden-steps.ts";
 import { leasesAnswer } from "./leases-answer.ts";
-import {
-  isPast,
-  longPageAnswer,
-  type PastAnswerSource,
-  type PastRequest,
-  pastAnswer,
-} from "./past-answer.ts";
+import { isPast, type PastRequest, pastAnswer } from "./past-answer.ts";
 import { ITERATION_MS, type PastReads } from "./past-reads.ts";
-import { invalidReadReason, type ReadSource, readAnswer } from "./read-answer.ts";
+import { invalidReadReason, readAnswer } from "./read-answer.ts";
 import { changesSinceArrival, readRefusal } from "./shard-reads.ts";
 import { Staleness } from "./staleness.ts";
 import { revisionAt, uncertaintyReason } from "./time-reads.ts";
@@ -271,29 +265,11 @@ export class Reads {
       bounds,
       keys: this.#inQueue(request),
     };
-    if (request.kind === "range") return this.#tellPage(request, source, read, freshness);
     if (request.kind !== "leases") return replies.answer(origin, readAnswer(request, source), freshness);
     // A short list does not queue behind long reads. A long one starts again in its turn, so it holds no copy until then.
     const body = leasesAnswer(request, source).run(new WorkBudget(bounds.workPerRead));
     if (body !== undefined) return replies.answer(origin, body, freshness);
     this.#pastReads.add({ ...read, freshness, past: leasesAnswer(request, source) });
-  }
-
-  /** A page that turns out to be long starts again as a historical read of the current revision. */
-  #tellPage(
-    request: Extract<ReadRequest, { kind: "range" }>,
-    source: ReadSource,
-    read: WaitingRead,
-    freshness: Freshness,
-  ): void {
-    const { replies, bounds } = this.#context;
-    const limit =
-      request.queue === undefined ? Math.min(request.limit, bounds.workPerRead.max) : request.limit;
-    const body = readAnswer(limit < request.limit ? { ...request, limit } : request, source);
-    const isCut = body.kind === "range" && body.more && body.items.length === limit && limit < request.limit;
-    if (!isCut) return replies.answer(read.origin, body, freshness);
-    const past = longPageAnswer(request, this.#history(request));
-    this.#pastReads.add({ ...read, freshness, past, head: { ...replies.head } });
   }
 
   /** The keys that matter to a contender for a lock. Undefined for other reads. */
@@ -322,19 +298,15 @@ export class Reads {
 
   /** Starts serving `read`. `asked` is its request, with any timestamp resolved to a revision. */
   #search(asked: PastRequest, read: WaitingRead, freshness: Freshness): void {
-    this.#pastReads.add({ ...read, freshness, past: pastAnswer(asked, this.#history(asked)) });
-  }
-
-  #history(request: ReadRequest): PastAnswerSource {
-    const { state, time, clock, bounds } = this.#context;
-    const { reader, events, machine } = state;
-    return {
+    const { reader, events, machine } = this.#context.state;
+    const past = pastAnswer(asked, {
       state: reader,
       machine,
-      time,
-      clock,
-      bounds,
-      events: changesSinceArrival(machine.ownedShards, request, events),
-    };
+      time: this.#context.time,
+      clock: this.#context.clock,
+      bounds: this.#context.bounds,
+      events: changesSinceArrival(machine.ownedShards, asked, events),
+    });
+    this.#pastReads.add({ ...read, freshness, past });
   }
 }
