@@ -78,7 +78,7 @@ export interface EventReader {
   authorOf(change: ChangeRecord): Author | undefined;
 }
 
-/** How far a `seek` has come. Each call gets further, even if other reads have evicted its scan from the cache. */
+/** How far a `seek` has come. If other reads evict its scan from the cache, the next call finishes in one step, so that they cannot starve it. */
 export interface SeekCursor {
   part: number;
 }

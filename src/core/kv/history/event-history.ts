@@ -90,8 +90,10 @@ export class EventHistory implements EventReader {
 
   seek(key: Uint8Array, revision: number, budget: WorkBudget, cursor: SeekCursor): ChangeRecord | undefined {
     const reached = cursor.part;
+    let isRepeated = false;
     const change = this.#index.at(key, revision, budget, (part) => {
-      if (budget.isSpent && part > reached) cursor.part = part;
+      isRepeated ||= part < reached;
+      if (budget.isSpent && part > reached && !isRepeated) cursor.part = part;
       return cursor.part > reached;
     });
     if (change === undefined && cursor.part > reached) return undefined;

@@ -154,6 +154,6 @@ t.test("a key is found in a large revision in steps, even if another search evic
     },
   );
   let rivals = ["a14999", "b14999"].map((key) => new NextChange(small, text(key), 0));
-  for (let turn = 0; turn < 500; turn++) rivals = rivals.filter((rival) => run(rival).found === undefined);
+  for (let turn = 0; turn < 3; turn++) rivals = rivals.filter((rival) => run(rival).found === undefined);
   t.equal(rivals.length, 0);
 });
