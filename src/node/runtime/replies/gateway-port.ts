@@ -65,6 +65,10 @@ export class GatewayPort {
     this.home = home;
   }
 
+  get heldCount(): number {
+    return this.#held.size;
+  }
+
   get unreadBytes(): number {
     return this.context.gatewayStream?.unsentBytes ?? 0;
   }

@@ -1,11 +1,4 @@
-import {
-  costOf,
-  isUrgent,
-  proxiedCostOf,
-  type StoredSizes,
-  storedCostOf,
-  WALK_COST,
-} from "../../../core/admission/cost.ts";
+import { isUrgent, type StoredSizes, storedCostOf, WALK_COST } from "../../../core/admission/cost.ts";
 import { FIRST } from "../../../core/admission/share.ts";
 import { failure } from "../../../core/base/errors.ts";
 import { type GroupId, NOBODY, type NodeId, ROOT_GROUP } from "../../../core/base/ids.ts";
@@ -39,7 +32,6 @@ import {
   type OperatorRequest,
   OperatorRequests,
 } from "../operator/operator-requests.ts";
-import { ITERATION_MS } from "../reads/past-reads.ts";
 import { ReadVotes } from "../reads/read-votes.ts";
 import type { NodeBase } from "../replica/context.ts";
 import { CALLER_GONE, GatewayCall, GatewayPort } from "../replies/gateway-port.ts";
@@ -51,6 +43,7 @@ import { AdmissionControl, type RequestJob } from "./admission-control.ts";
 import { Authorizer, restricted, type Write } from "./authorizer.ts";
 import { ExpiryBudget } from "./expiry-budget.ts";
 import type { Relay } from "./relay.ts";
+import { RequestCosts } from "./request-costs.ts";
 import { ResultBudget } from "./result-budget.ts";
 import { WaitNotices } from "./wait-notices.ts";
 
@@ -76,6 +69,9 @@ const TIMED = new Set<Request["kind"]>(["mutate", "get", "range", "leases", "his
 
 /** The fraction of its timeout that a request may spend queued. The rest allows for unknown network delay. */
 const WAITING_PART = 0.8;
+
+/** The lists that may wait to be measured. That leaves most of the gateway's requests to the fair queue. */
+const UNMEASURED_MAX = 2_048;
 
 interface Context
   extends Pick<
@@ -116,6 +112,7 @@ export class Router {
   > &
     DefragmentRequests;
   readonly #status: Pick<Status, "report" | "health">;
+  readonly #costs: RequestCosts;
   readonly #readVotes: ReadVotes;
   readonly #authorizer: Authorizer;
   readonly #resultBudget: ResultBudget;
@@ -124,8 +121,6 @@ export class Router {
   readonly #operators = new Map<GroupId, OperatorRequests>();
   /** The root group's leader in the last iteration. */
   #leader: NodeId = NOBODY;
-  /** The time spent in this iteration on measuring reads. */
-  #measuringMs = 0;
 
   constructor(
     context: Context,
@@ -144,6 +139,7 @@ export class Router {
       onWait: (link, waitMs) => this.waitNotices.onWait(link, waitMs),
     });
     this.gateway = new GatewayPort(context, { time: groups.home.time, ask: this.ask.bind(this) });
+    this.#costs = new RequestCosts(context.clock);
     this.#readVotes = new ReadVotes(context.self, groups.home.consensus);
     this.#authorizer = new Authorizer(context, groups.home, this);
     this.#resultBudget = new ResultBudget(context, groups);
@@ -184,7 +180,7 @@ export class Router {
     { bytes, call }: { bytes: number; call?: GatewayCall },
     parsed?: Parsed,
   ): void {
-    if (call !== undefined && this.#mustWaitForMeasuring(call, arrival.nowMs))
+    if (call !== undefined && this.#awaitsMeasuring(call, arrival.nowMs))
       return this.gateway.hold(call, arrival.nowMs);
     this.#context.counters.addRequest(request.kind);
     const principal = this.#principalOf(arrival, request);
@@ -197,7 +193,9 @@ export class Router {
     if (forbidden !== undefined) return this.relay.refuse(origin, request, forbidden);
     const { command, storedCost } = parsed ?? this.#parse(request);
     const caller = call?.head.sender ? call.head : undefined;
-    const cost = this.#costOf(request, command, caller);
+    // Measuring a read matters only if requests have to wait.
+    const stored = this.admission.isFree ? undefined : this.#stateOf(request);
+    const cost = this.#costs.of(request, command?.operation, caller ?? arrival.link, stored);
     // A link without permissions is refused at once, and must not get the answer to its principal's write.
     const isStranger = rights !== undefined && rights.role === undefined;
     if (cost === undefined || isStranger || !("timeoutMs" in request) || !this.#isHere(request))
@@ -220,26 +218,10 @@ export class Router {
     if (this.admission.enter(job, arrival.nowMs)) this.#route(origin, request, rights, command);
   }
 
-  /** Measuring a read matters only if requests have to wait. */
-  #costOf(request: Request, command: Command | undefined, caller: CallHead | undefined): number | undefined {
-    const { clock } = this.#context;
-    const stored = this.admission.isFree ? undefined : this.#stateOf(request);
-    const startMs = stored && clock.nowMs();
-    const cost = caller
-      ? proxiedCostOf(request, command?.operation, caller, stored)
-      : costOf(request, command?.operation, stored);
-    if (startMs !== undefined) this.#measuringMs += clock.nowMs() - startMs;
-    return cost;
-  }
-
-  /**
-   * Measuring a list can take a millisecond, and a gateway delivers thousands at once. Once this iteration's time is spent,
-   * those that may be large wait for a later one. Datagrams need no such wait, because an iteration takes only a few.
-   */
-  #mustWaitForMeasuring({ request, head, deadlineMs, isFinal }: GatewayCall, nowMs: number): boolean {
-    if (this.#measuringMs < ITERATION_MS || isFinal || nowMs >= deadlineMs) return false;
-    const isList = request.kind === "range" || request.kind === "floor";
-    return isList && (proxiedCostOf(request, undefined, head) ?? 0) >= WALK_COST;
+  /** A gateway has many clients for each sender, so a list that cannot be measured now waits for a later iteration. */
+  #awaitsMeasuring({ request, head, deadlineMs, isFinal }: GatewayCall, nowMs: number): boolean {
+    const mayWait = !isFinal && nowMs < deadlineMs && this.gateway.heldCount < UNMEASURED_MAX;
+    return mayWait && this.#costs.isUnmeasurable(request, head);
   }
 
   #parse(request: Request): Parsed {
@@ -276,7 +258,7 @@ export class Router {
     const { leader } = this.#groups.home.consensus.view;
     if (leader !== this.#leader) this.tick();
     this.#leader = leader;
-    this.#measuringMs = 0;
+    this.#costs.beginIteration();
     this.#authorizer.run();
     for (const [id, operator] of this.#operators) {
       operator.settle();

@@ -250,15 +250,17 @@ t.test(
       );
     }
     t.equal(bench.nowMs, 12);
+    bench.ask({ kind: "range", id: 501, timeoutMs: 60_000, start: text("app/\0"), ...page });
+    t.equal(bench.nowMs, 16, "another sender's list is measured at once");
     for (let tick = 0; tick < 200; tick++) {
       bench.router.run();
       bench.router.tick();
     }
     const jobs = entered.calls.map(({ args: [job] }) => job);
-    t.equal(jobs.length, 500);
+    t.equal(jobs.length, 501);
     t.same(
       jobs.filter((job) => !job.isLargeRead).map((job) => job.request.id),
-      [400],
+      [501, 400],
     );
   },
 );
