@@ -7,6 +7,7 @@ import type { AnswerTo, Question } from "../core/calls/question.ts";
 import { type PulledSnapshot, pullSnapshot, type SnapshotAge } from "../core/calls/snapshot-pull.ts";
 import type { BackupProgress } from "../core/kv/backup-holds.ts";
 import type { SidePage } from "../core/kv/side-log.ts";
+import { type BackupProblem, problemNumber } from "../core/kv/watched-backups.ts";
 import type { BackupUse } from "../core/wire/backup-use.ts";
 import { defragmentationOf } from "../core/wire/disk-metrics.ts";
 import type { HistoryReport } from "../core/wire/history-report.ts";
@@ -184,6 +185,14 @@ export class Operator {
   async noteBackup(until: Date, options: ChangeOptions = {}, name?: string): Promise<void> {
     await this.#caller.change(
       () => ({ kind: "note-backup", untilMs: until.getTime(), ...(name && { name }) }),
+      options,
+    );
+  }
+
+  /** Internal: reports why an off-site copy cannot be restored. */
+  async noteBackupProblem(name: string, problem: BackupProblem, options: ChangeOptions = {}): Promise<void> {
+    await this.#caller.change(
+      () => ({ kind: "note-backup", untilMs: 0, name, problem: problemNumber(problem) }),
       options,
     );
   }

@@ -12,6 +12,7 @@ import {
 } from "../core/base/load-report.ts";
 import { decodeShape, type Shape } from "../core/base/shape.ts";
 import { AUDIT_KINDS, type AuditKind, type AuditEntry as StoredEntry } from "../core/kv/audit/entry.ts";
+import type { Fact } from "../core/kv/audit/facts.ts";
 import { AUDIT_ANSWER } from "../core/kv/audit/page.ts";
 import type { KeyInterval } from "../core/kv/key-record.ts";
 import { keyText, shownKey, textBytes } from "../core/kv/key-text.ts";
@@ -58,6 +59,8 @@ export interface AuditEntry {
     | undefined;
   /** The number of older entries of this principal and kind that were dropped. Set only on the oldest remaining entry. */
   readonly droppedBefore: number;
+  /** Internal: what the entry means to kvd's tools. */
+  readonly fact?: Fact;
 }
 
 export interface AuditPage {
@@ -118,7 +121,10 @@ export async function auditPage(caller: Caller, options: AuditOptions): Promise<
     before,
     limit: Math.min(limit, AUDIT_PAGE_MAX),
   };
-  const answer = await report(caller.ask(REPLICA, { kind: "audit", question }, options), AUDIT_ANSWER);
+  const answer = await report(
+    caller.ask(REPLICA, { kind: "audit", question, withFacts: true }, options),
+    AUDIT_ANSWER,
+  );
   return { ...answer, entries: answer.entries.map(entryOf) };
 }
 
@@ -126,8 +132,26 @@ export function sideLogPage(caller: Caller, from: number, options: RequestOption
   return report(caller.ask(REPLICA, { kind: "side-log", question: { from } }, options), SIDE_PAGE);
 }
 
-function entryOf({ id, wallMs, who, source, what, detail, deleted, droppedBefore }: StoredEntry): AuditEntry {
-  const common = { id, time: new Date(wallMs), who: who || undefined, source, what, droppedBefore };
+function entryOf({
+  id,
+  wallMs,
+  who,
+  source,
+  what,
+  detail,
+  deleted,
+  droppedBefore,
+  fact,
+}: StoredEntry): AuditEntry {
+  const common = {
+    id,
+    time: new Date(wallMs),
+    who: who || undefined,
+    source,
+    what,
+    droppedBefore,
+    ...(fact && { fact }),
+  };
   if (deleted === undefined) return { ...common, detail, deleted };
   const { start, end, count, revision } = deleted;
   return {

@@ -111,6 +111,10 @@ const RULES = {
   "guarded-range-deletes": CLUSTER_0_14,
   /** A principal records who created it. */
   "key-creators": CLUSTER_0_14,
+  /** An audit entry stores what programs need to know in a field. */
+  "audit-facts": CLUSTER_0_14,
+  /** The list of monitored backups stores why an off-site copy is unusable in a field. */
+  "backup-problems": CLUSTER_0_14,
 } as const satisfies Record<string, ClusterVersion>;
 
 export type Rule = keyof typeof RULES;

@@ -146,6 +146,8 @@ const FAMILIES = {
   "etcd_failures_*": "count",
   /** Per monitored backup: the time up to which it has all changes. */
   "backup_until_ms:*": "time",
+  /** Per off-site copy that cannot be restored: the number of its problem. */
+  "backup_problem:*": "code",
   /** Earliest expiry of the client certificates in use, by common name. */
   "client_expiry_ms:*": "time",
 } as const satisfies Record<string, Unit>;

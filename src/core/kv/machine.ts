@@ -522,7 +522,10 @@ export class Machine {
       rows.push({ table: "executed", slot: dropped, records: undefined });
     }
     for (const row of this.#expiries.takeRows()) rows.push(row);
-    const unversioned: UnversionedRow[] = [...this.#principals.takeRows(), ...this.#audit.takeRows()];
+    const unversioned: UnversionedRow[] = [
+      ...this.#principals.takeRows(),
+      ...this.#audit.takeRows(this.#clusterVersion),
+    ];
     for (const row of unversioned) rows.push(row);
     for (const row of this.#expiries.takeNotableRows()) unversioned.push(row);
     const end = { revision: this.#revision, wallMs: this.#wallMs, timeMs: Math.floor(this.#timeMs) };

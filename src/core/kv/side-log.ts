@@ -1,6 +1,7 @@
 import { unreachable } from "../base/assert.ts";
-import { concatBytes, copyBytes } from "../base/bytes.ts";
-import { FieldReader } from "../base/layout.ts";
+import { copyBytes } from "../base/bytes.ts";
+import type { ClusterVersion } from "../base/cluster-version.ts";
+import { FieldReader, FieldWriter } from "../base/layout.ts";
 import { BYTES, encodeShape, listOf, optional, struct, TEXT, variants, WHOLE } from "../base/shape.ts";
 import type { AuditRow } from "./audit/trail.ts";
 import { BackupHolds } from "./backup-holds.ts";
@@ -8,13 +9,12 @@ import {
   decodeExpiry,
   decodeLease,
   decodePrincipal,
-  encodeCount,
   encodeExpiry,
   encodeLease,
   encodePrincipal,
 } from "./row-bodies.ts";
 import type { ExpiryRow, LeaseRow, PrincipalRow } from "./state.ts";
-import { WATCHED_BACKUPS, type WatchedBackup } from "./watched-backups.ts";
+import { readWatched, type WatchedBackup, writeWatched } from "./watched-backups.ts";
 
 /** A row that can change without a revision. */
 export type UnversionedRow = LeaseRow | ExpiryRow | PrincipalRow | AuditRow;
@@ -99,7 +99,7 @@ export class SideLog {
       if (id === BACKUP_ID) {
         const reader = new FieldReader(body);
         this.#backupUntilMs = reader.safeInteger();
-        if (!reader.isAtEnd) this.#watched = WATCHED_BACKUPS.read(reader);
+        this.#watched = readWatched(reader);
         reader.finish();
         continue;
       }
@@ -127,10 +127,14 @@ export class SideLog {
     this.#isMarkDue = true;
   }
 
-  noteBackups(watched: readonly WatchedBackup[], untilMs = this.#backupUntilMs ?? 0): void {
+  noteBackups(
+    version: ClusterVersion,
+    watched: readonly WatchedBackup[],
+    untilMs = this.#backupUntilMs ?? 0,
+  ): void {
     this.#backupUntilMs = untilMs;
     this.#watched = watched;
-    this.#rows.push(backupsRow(watched, untilMs));
+    this.#rows.push(backupsRow(version, watched, untilMs));
   }
 
   /** Records what a slot has changed, and returns the log's own changed rows. With `isOn`, it does not wait for a first mark. */
@@ -178,10 +182,14 @@ export class SideLog {
   }
 }
 
-/** Without watched backups, the row has the form that releases before 0.8.0 read. */
-export function backupsRow(watched: readonly WatchedBackup[], untilMs: number): SideRow {
-  const list = watched.length === 0 ? [] : [encodeShape(WATCHED_BACKUPS, watched)];
-  return { table: "side", id: BACKUP_ID, body: concatBytes([encodeCount(untilMs), ...list]) };
+export function backupsRow(
+  version: ClusterVersion,
+  watched: readonly WatchedBackup[],
+  untilMs: number,
+): SideRow {
+  const writer = new FieldWriter().safeInteger(untilMs);
+  writeWatched(writer, watched, version);
+  return { table: "side", id: BACKUP_ID, body: copyBytes(writer.finish()) };
 }
 
 function entryOf(body: Uint8Array): SideEntry {

@@ -163,6 +163,8 @@ type Question =
       readonly id: number;
       readonly timeoutMs: number;
       readonly question: AuditQuestion;
+      /** Clients up to 0.13.0 cannot read the facts of entries. */
+      readonly withFacts: boolean;
       readonly consistency: Consistency;
     }
   | {

@@ -160,6 +160,7 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
   audit: declared(TYPE.auditRequest, kvd.ReportRequest, adminRefusal, {
     ...timed("audit"),
     question: shaped(AUDIT_QUESTION),
+    withFacts: unchecked,
     consistency: () => LINEARIZABLE,
   }),
   "side-log": declared(TYPE.sideLogRequest, kvd.ReportRequest, backupRefusal, {

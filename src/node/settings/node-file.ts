@@ -19,7 +19,9 @@ const FORMAT_KEYS = 2;
 /** Adds a certificate. */
 const FORMAT_TLS = 3;
 /** Adds inherited settings. */
-const FORMAT = 4;
+const FORMAT_INHERITED = 4;
+/** Adds the origin of the first admin's key. */
+const FORMAT = 5;
 const CLUSTER_ID_BYTES = 32;
 const CHECK_BYTES = 8;
 
@@ -51,6 +53,7 @@ const fileSchema = z.strictObject({
   genesis: z.string(),
   membership: z.string().optional(),
   keys: KEYS_SCHEMA.optional(),
+  key_origin: z.enum(KEY_ORIGINS).optional(),
   tls: z.string().optional(),
   inherited: INHERITED.optional(),
   check: z.string(),
@@ -59,22 +62,24 @@ type Body = Omit<z.infer<typeof fileSchema>, "check">;
 
 /** Serializes the node file. The result is secret if it contains keys. */
 export function formatNodeFile(plan: NodePlan, crypto: Crypto): string {
-  const { clusterId, genesis, joined, node, keys, tls, inherited } = plan;
+  const { clusterId, genesis, joined, node, keys, keyOrigin, tls, inherited } = plan;
   const body: Body = {
-    format: formatOf(plan),
+    format: formatOf({ ...plan, key_origin: keyOrigin }),
     cluster_id: clusterId.toHex(),
     node: Number(node),
     genesis: encodeMembership(genesis).toHex(),
     ...(joined && { membership: encodeMembership(joined).toHex() }),
     ...(keys && { keys: keysBody(keys) }),
+    ...(keyOrigin && { key_origin: keyOrigin }),
     ...(tls !== undefined && { tls }),
     ...(inherited && { inherited }),
   };
   return headOf(plan) + stringify({ ...body, check: checkOf(body, crypto).toHex() }, { lineWidth: 0 });
 }
 
-function formatOf({ keys, tls, inherited }: Partial<Record<"keys" | "tls" | "inherited", unknown>>): number {
-  if (inherited !== undefined) return FORMAT;
+function formatOf({ keys, key_origin, tls, inherited }: Partial<Record<keyof Body, unknown>>): number {
+  if (key_origin !== undefined) return FORMAT;
+  if (inherited !== undefined) return FORMAT_INHERITED;
   if (tls !== undefined) return FORMAT_TLS;
   return keys === undefined ? FORMAT_PLAIN : FORMAT_KEYS;
 }
@@ -95,13 +100,7 @@ function headOf(plan: NodePlan): string {
           `  kvd init THIS-FILE --data-dir DIR${isForExisting(plan) ? " --add-keys" : ""}`,
         ];
   lines.push(`It will look for ${told}.`);
-  if (plan.keyOrigin !== undefined) lines.push(originLine(plan.keyOrigin));
   return lines.map((line) => `# ${line}\n`).join("");
-}
-
-/** The origin is stored as a comment, so that earlier releases can still read the file. */
-function originLine(origin: KeyOrigin): string {
-  return `ADMIN KEY: ${origin}. A restore reads this line.`;
 }
 
 /** Parses a node file. Throws a descriptive Error if it is invalid. */
@@ -110,6 +109,7 @@ export function parseNodeFile(text: string, crypto: Crypto): NodePlan {
     FORMAT_PLAIN,
     FORMAT_KEYS,
     FORMAT_TLS,
+    FORMAT_INHERITED,
     FORMAT,
   ]);
   const { format, cluster_id, node, genesis, membership, keys, tls, inherited } = body;
@@ -117,7 +117,10 @@ export function parseNodeFile(text: string, crypto: Crypto): NodePlan {
   const clusterId = bytesOf(cluster_id, "cluster_id");
   if (clusterId.length !== CLUSTER_ID_BYTES)
     throw new Error(`cluster_id: ${CLUSTER_ID_BYTES * 2} hexadecimal digits are required`);
-  const keyOrigin = KEY_ORIGINS.find((origin) => text.includes(originLine(origin)));
+  // Releases 0.10.0 to 0.13.0 wrote the origin as a comment.
+  const keyOrigin =
+    body.key_origin ??
+    KEY_ORIGINS.find((origin) => text.includes(`ADMIN KEY: ${origin}. A restore reads this line.`));
   const plan: NodePlan = {
     clusterId,
     genesis: membershipOf(genesis, "genesis"),
@@ -153,6 +156,7 @@ function checkOf(body: Body, crypto: Crypto): Uint8Array {
   if (keys !== undefined) parts.push(JSON.stringify(keys));
   if (tls !== undefined) parts.push(tls);
   if (inherited !== undefined) parts.push(JSON.stringify(inherited));
+  if (body.key_origin !== undefined) parts.push(body.key_origin);
   return crypto.sha256(new TextEncoder().encode(parts.join(" "))).subarray(0, CHECK_BYTES);
 }
 

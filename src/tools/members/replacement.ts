@@ -48,8 +48,8 @@ export async function wasMember(
   const removedCount = membership.nextNodeId - 1 - membership.members.length;
   const { entries } = await operator.audit({ what: "member", limit: AUDIT_PAGE_MAX });
   // A removal that was retried has several equal entries.
-  const details = new Set(entries.map(({ detail }) => detail));
-  const audited = [...details].flatMap((detail) => /^began to remove (\S+) /.exec(detail)?.[1] ?? []);
+  const facts = new Map(entries.map(({ detail, fact }) => [detail, fact]));
+  const audited = [...facts.values()].flatMap((fact) => (fact?.kind === "member-removal" ? fact.name : []));
   if (audited.includes(name)) return "yes";
   const unaudited = initial.filter((one) => !audited.includes(one.name));
   return audited.length + unaudited.length >= removedCount ? "no" : "unknown";

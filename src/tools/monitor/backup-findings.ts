@@ -1,5 +1,5 @@
 import { metricOf, metricsIn } from "../../core/base/metrics.ts";
-import { NEVER_MS, OBSTACLE_MS, type Obstacle, REMOTE_PREFIX } from "../../core/kv/watched-backups.ts";
+import { type BackupReach, type Obstacle, REMOTE_PREFIX, reachOf } from "../../core/kv/watched-backups.ts";
 import { showDuration } from "../../system/text/duration.ts";
 import type { Answered, Finding } from "./findings.ts";
 
@@ -25,9 +25,8 @@ const OBSTACLES: Readonly<Record<Obstacle, Pick<Finding, "evidence" | "consequen
   },
 };
 
-export interface BackupAge {
+export interface BackupAge extends BackupReach {
   readonly name: string;
-  readonly untilMs: number;
   /** In seconds, according to a member's clock. */
   readonly ageMs: number;
   readonly isLate: boolean;
@@ -40,19 +39,18 @@ export function backupAges(answered: readonly Answered[]): readonly BackupAge[] 
   const measures = answered.toSorted((one, other) => other.status.applied - one.status.applied)[0]?.status
     .measures;
   return metricsIn(measures, "backup_until_ms:*")
-    .map(([name, untilMs]) => {
-      const ageMs = 1_000 * Math.max(1, Math.round(((measures?.wallMs ?? 0) - untilMs) / 1_000));
-      const obstacle = (["conflict", "unreadable", "unencrypted"] as const).find(
-        (one) => OBSTACLE_MS[one] === untilMs,
-      );
-      return { name, untilMs, ageMs, isLate: ageMs > BACKUP_AGE_MS_MAX, ...(obstacle && { obstacle }) };
+    .map(([name, reportedMs]) => {
+      const reach = reachOf(reportedMs, metricOf(measures, `backup_problem:${name}`));
+      const ageMs = 1_000 * Math.max(1, Math.round(((measures?.wallMs ?? 0) - reach.untilMs) / 1_000));
+      const obstacle = reach.problem === "never-uploaded" ? undefined : reach.problem;
+      return { name, ...reach, ageMs, isLate: ageMs > BACKUP_AGE_MS_MAX, ...(obstacle && { obstacle }) };
     })
     .sort((one, other) => one.name.localeCompare(other.name));
 }
 
-export function showAge({ untilMs, ageMs, obstacle }: BackupAge): string {
+export function showAge({ problem, ageMs, obstacle }: BackupAge): string {
   if (obstacle !== undefined) return "unknown";
-  return untilMs === NEVER_MS ? "never uploaded" : showDuration(ageMs);
+  return problem === "never-uploaded" ? "never uploaded" : showDuration(ageMs);
 }
 
 export function backupFindings(answered: readonly Answered[]): readonly Finding[] {
@@ -60,13 +58,13 @@ export function backupFindings(answered: readonly Answered[]): readonly Finding[
   if (watched.length === 0) return newestBackup(answered);
   return watched
     .filter(({ isLate }) => isLate)
-    .map(({ name, untilMs, ageMs, obstacle }) =>
+    .map(({ name, problem, ageMs, obstacle }) =>
       obstacle !== undefined
         ? obstacleFinding(name, obstacle)
         : {
             severity: "warning",
             subject: "cluster",
-            evidence: `the backup ${name} ${untilMs === NEVER_MS ? "has never been uploaded" : `is ${showDuration(ageMs)} old`}`,
+            evidence: `the backup ${name} ${problem === "never-uploaded" ? "has never been uploaded" : `is ${showDuration(ageMs)} old`}`,
             consequence: name.startsWith(REMOTE_PREFIX)
               ? "recent changes would not survive the loss of all machines"
               : "it cannot restore later changes, and will have a gap once they are compacted",

@@ -14,7 +14,7 @@ export const AUDIT_MUTANTS: readonly Mutant[] = [
       override(
         AuditTrail.prototype,
         "takeRows",
-        (takeRows) => () => takeRows().filter(({ body }) => body !== undefined),
+        (takeRows) => (version) => takeRows(version).filter(({ body }) => body !== undefined),
       );
     },
   },

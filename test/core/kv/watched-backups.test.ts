@@ -1,6 +1,9 @@
 import t from "tap";
+import { present } from "../../../src/core/base/assert.ts";
+import { CLUSTER_0_13, CLUSTER_0_14 } from "../../../src/core/base/cluster-version.ts";
+import { decodeShape, listOf, struct, TEXT, WHOLE } from "../../../src/core/base/shape.ts";
+import { backupsRow, SideLog } from "../../../src/core/kv/side-log.ts";
 import {
-  NEVER_MS,
   standInName,
   type WatchedBackup,
   watchedByName,
@@ -51,5 +54,25 @@ t.test("only the named backup is retired, and an unknown name is refused", async
 });
 
 t.test("a restore does not make a remote count as current", async (t) => {
-  t.match(watchedByName(["vm:/b", "remote:s3:b@vm:/b"], 5), [{ untilMs: 5 }, { untilMs: NEVER_MS }]);
+  t.match(watchedByName(["vm:/b", "remote:s3:b@vm:/b"], 5), [
+    { untilMs: 5 },
+    { untilMs: 0, problem: "never-uploaded" },
+  ]);
+});
+
+t.test("a remote's problem is stored in a field, or for 0.13.0 in the place of its time", async (t) => {
+  const watched: WatchedBackup[] = [
+    { name: "vm:/b", principal: "a", untilMs: 1_700_000_000_000 },
+    { name: "remote:s3:b@vm:/b", principal: "a", untilMs: 0, problem: "unreadable" },
+  ];
+  const [old, current] = ([CLUSTER_0_13, CLUSTER_0_14] as const).map((version) =>
+    present(backupsRow(version, watched, 9).body, "written"),
+  );
+  for (const body of [old, current])
+    t.strictSame(new SideLog([{ id: 0, body: present(body, "both") }], 0).watched, watched);
+  const released = listOf(struct({ name: TEXT, principal: TEXT, untilMs: WHOLE }));
+  t.match(decodeShape(released, present(old, "written").subarray(8)), [
+    { untilMs: 1_700_000_000_000 },
+    { untilMs: 3 },
+  ]);
 });

@@ -1,7 +1,12 @@
 import t from "tap";
 import { withLearner } from "../../../src/core/paxos/membership/membership-step.ts";
 import { newClusterSecrets } from "../../../src/node/settings/cluster-secrets.ts";
-import { formatNodeFile, parseNodeFile, plannedMember } from "../../../src/node/settings/node-file.ts";
+import {
+  formatNodeFile,
+  type NodePlan,
+  parseNodeFile,
+  plannedMember,
+} from "../../../src/node/settings/node-file.ts";
 import { SystemCrypto } from "../../../src/system/io/system-crypto.ts";
 import { SystemRandom } from "../../../src/system/io/system-random.ts";
 import { joining, membershipOf, n } from "../../framework/fixtures/paxos.ts";
@@ -32,10 +37,10 @@ t.test("a file that was changed by hand, or cut short, is refused", async (t) =>
   );
   t.throws(() => parseNodeFile(text.replace(/membership: \w+/, "membership: '00'"), crypto), /membership/);
   t.throws(() => parseNodeFile(text.replace("format: 1", "format: 2"), crypto), /format 2 is not supported/);
-  const future = text.replace("format: 1", "format: 5\nshards: 7");
+  const future = text.replace("format: 1", "format: 6\nshards: 7");
   t.throws(
     () => parseNodeFile(future, crypto),
-    /format 5 is not supported.* a newer kvd wrote the file; install/,
+    /format 6 is not supported.* a newer kvd wrote the file; install/,
   );
   t.throws(() => parseNodeFile(`${text}more: 1\n`, crypto), /more/);
   t.throws(() => parseNodeFile("", crypto));
@@ -83,3 +88,18 @@ t.test("inherited settings survive their file, and the checksum covers them", as
   t.same(parseNodeFile(text, crypto), plan);
   t.throws(() => parseNodeFile(text.replace("required", "optional"), crypto), /file was changed/);
 });
+
+t.test(
+  "the origin of the admin key is a checked field, and is read from the comment of an older file",
+  async (t) => {
+    const deps = { crypto, random: new SystemRandom() };
+    const { keyOrigin, ...plan } =
+      newClusterSecrets([{ name: "n1", host: "10.0.0.1", port: 7400 }], deps).plans[0] ?? (PLAN as NodePlan);
+    const text = formatNodeFile({ ...plan, keyOrigin: "inherited" }, crypto);
+    t.equal(keyOrigin, "generated");
+    t.equal(parseNodeFile(text.replaceAll(/^#.*\n/gm, ""), crypto).keyOrigin, "inherited");
+    t.throws(() => parseNodeFile(text.replace(": inherited", ": generated"), crypto), /file was changed/);
+    const old = `# ADMIN KEY: inherited. A restore reads this line.\n${formatNodeFile(plan, crypto)}`;
+    t.equal(parseNodeFile(old, crypto).keyOrigin, "inherited");
+  },
+);

@@ -1,7 +1,6 @@
 // Changes are timestamped with the leader's wall clock, but timestamps never decrease. After a clock jump, the store's
 // state is therefore unknown for some periods. The leader records these periods in the audit trail, which is visible to
-// operators and replicated to every node and backup. They are entries of the kind `setting`, which earlier releases
-// store and show too. This file writes and reads their text, so the wording is part of the format.
+// operators and replicated to every node and backup.
 import { type GroupId, ROOT_GROUP } from "../../base/ids.ts";
 import type { AuditNote } from "./entry.ts";
 
@@ -24,8 +23,6 @@ export type ClockUncertainty = ClockEvent & {
   readonly lastId: number;
 };
 
-const TEXT = /^(?:group (\d+): )?the time of changes (stands|resumes|leaps)\b\D*([\d:.TZ-]+)\D+([\d:.TZ-]+)$/;
-
 export function clockText(group: GroupId, event: ClockEvent): string {
   const shown = (ms: number): string => new Date(ms).toISOString();
   const what =
@@ -35,26 +32,14 @@ export function clockText(group: GroupId, event: ClockEvent): string {
   return `${group === ROOT_GROUP ? "" : `group ${group}: `}the time of changes ${what}`;
 }
 
-/** Undefined for any other entry. */
-export function clockEventIn({
-  what,
-  detail,
-}: Pick<AuditNote, "what" | "detail">): (ClockEvent & { readonly group: GroupId }) | undefined {
-  const [, number, kind, first = "", second = ""] = (what === "setting" && TEXT.exec(detail)) || [];
-  const group = number === undefined ? ROOT_GROUP : (Number(number) as GroupId);
-  if (kind === "stands") return { kind, group, standsMs: Date.parse(first), clockMs: Date.parse(second) };
-  if (kind !== "resumes" && kind !== "leaps") return undefined;
-  return { kind, group, fromMs: Date.parse(first), untilMs: Date.parse(second) };
-}
-
 /** Updates the clock uncertainty periods with a new entry. A stall is included only while it lasts. */
 export function withEntry(
   uncertainties: readonly ClockUncertainty[],
-  note: AuditNote,
+  { fact }: AuditNote,
   id: number,
 ): readonly ClockUncertainty[] {
-  const event = clockEventIn(note);
-  if (event === undefined) return uncertainties;
+  if (fact?.kind !== "clock") return uncertainties;
+  const event = { ...fact.event, group: fact.group };
   const standing = standstillOf(uncertainties, event.group);
   if (event.kind === "stands")
     return standing

@@ -1,10 +1,11 @@
 import { compareBytes, prefixEnd } from "../../base/bytes.ts";
+import { CLUSTER_0_13 } from "../../base/cluster-version.ts";
 import { ROOT_GROUP } from "../../base/ids.ts";
 import { AUDIT_PAGE_MAX, TXN_BYTES_MAX } from "../../base/limits.ts";
 import { BOOLEAN, BYTES, encodeShape, listOf, optional, struct, TEXT, WHOLE } from "../../base/shape.ts";
 import type { KeyInterval } from "../key-record.ts";
 import type { ClockUncertainty, TimeSpan } from "./clock-uncertainty.ts";
-import { AUDIT_ENTRY, AUDIT_KIND, type AuditEntry, type AuditKind } from "./entry.ts";
+import { AUDIT_ENTRY, AUDIT_KIND, type AuditEntry, type AuditKind, noteAt } from "./entry.ts";
 import type { AuditTrail } from "./trail.ts";
 
 /** An audit trail filter. Undefined fields match all entries. */
@@ -52,6 +53,7 @@ export const AUDIT_ANSWER = struct<AuditAnswer>({
 export function auditPage(
   trail: Pick<AuditTrail, "newestFirst" | "limit" | "dropped" | "uncertainties">,
   question: AuditQuestion,
+  withFacts = true,
 ): AuditAnswer {
   const { sinceMs = 0, untilMs = Infinity, before = Infinity, who, what, prefix } = question;
   const keys = prefix && { start: prefix, end: prefixEnd(prefix) };
@@ -71,7 +73,8 @@ export function auditPage(
     .filter(({ id, wallMs }) => (wallMs >= sinceMs && wallMs <= untilMs) || mayBeWithin(id, wallMs))
     .filter((entry) => entry.who === (who ?? entry.who) && entry.what === (what ?? entry.what))
     .filter(({ deleted }) => keys === undefined || (deleted !== undefined && overlap(deleted, keys)));
-  const entries = fitting(found.slice(0, Math.min(question.limit, AUDIT_PAGE_MAX)));
+  const first = found.slice(0, Math.min(question.limit, AUDIT_PAGE_MAX));
+  const entries = fitting(withFacts ? first : first.map((entry) => noteAt(CLUSTER_0_13, entry)));
   return { entries, more: found.length > entries.length, limit: trail.limit, dropped: trail.dropped };
 }
 

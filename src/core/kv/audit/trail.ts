@@ -1,9 +1,10 @@
 import { broken, present } from "../../base/assert.ts";
 import { compareBytes, copyBytes, equalBytes } from "../../base/bytes.ts";
+import type { ClusterVersion } from "../../base/cluster-version.ts";
 import { AUDIT_ENTRIES_DEFAULT } from "../../base/limits.ts";
 import { decodeShape, encodeShape, type Shape, struct, WHOLE } from "../../base/shape.ts";
 import { type ClockUncertainty, withEntry } from "./clock-uncertainty.ts";
-import { AUDIT_ENTRY, type AuditEntry, type AuditNote, type Deletion } from "./entry.ts";
+import { AUDIT_ENTRY, type AuditEntry, type AuditNote, type Deletion, noteAt } from "./entry.ts";
 
 /** An audit trail entry or the retention setting. The body's layout is private to this file. */
 export interface AuditRow {
@@ -82,17 +83,19 @@ export class AuditTrail {
   }
 
   /** Returns the rows changed since the last call. */
-  takeRows(): AuditRow[] {
+  takeRows(version: ClusterVersion): AuditRow[] {
     if (this.#changed.size === 0) return [];
-    const rows = [...this.#changed].map((id): AuditRow => ({ table: "audit", id, body: this.#bodyOf(id) }));
+    const rows = [...this.#changed].map(
+      (id): AuditRow => ({ table: "audit", id, body: this.#bodyOf(id, version) }),
+    );
     this.#changed.clear();
     return rows;
   }
 
-  #bodyOf(id: number): Uint8Array | undefined {
+  #bodyOf(id: number, version: ClusterVersion): Uint8Array | undefined {
     if (id === SETTING_ID) return encodeShape(SETTING, { limit: this.#limit });
     const entry = this.#entries.get(id);
-    return entry && encodeShape(AUDIT_ENTRY, entry);
+    return entry && encodeShape(AUDIT_ENTRY, noteAt(version, entry));
   }
 
   /** Recent entries in the note's lane with the same source address, newest first. */

@@ -1,5 +1,4 @@
-// The audit trail is the only record that a principal's key was replaced. Released nodes store that as text, so this
-// file writes and reads the text, and the wording is part of the format.
+// The audit trail is the only record that a principal's key was replaced.
 import type { Act, AuditEntry } from "./entry.ts";
 
 const OPENINGS = {
@@ -15,30 +14,28 @@ export interface Withdrawals {
   readonly isComplete: boolean;
 }
 
-export function withdrawalAct(how: keyof typeof OPENINGS, id: string): Act {
-  return { what: "key", detail: OPENINGS[how] + id };
+export function withdrawalAct(change: keyof typeof OPENINGS, id: string): Act {
+  return { what: "key", detail: OPENINGS[change] + id, fact: { kind: "principal", change, id } };
 }
 
-const INSTALLED = "installed the initial admin key ";
-
-/** Records the key that a restored cluster took from its node files, so that a later restore recognizes those files. */
 export function installationAct(keyTag: string): Act {
-  return { what: "key", detail: INSTALLED + keyTag };
+  return {
+    what: "key",
+    detail: `installed the initial admin key ${keyTag}`,
+    fact: { kind: "installed-key", keyTag },
+  };
 }
 
 /** The key tags of `installationAct`. */
 export function installationsIn(trail: readonly AuditEntry[]): readonly string[] {
-  return trail.flatMap(({ what, detail }) =>
-    what === "key" && detail.startsWith(INSTALLED) ? detail.slice(INSTALLED.length) : [],
-  );
+  return trail.flatMap(({ fact }) => (fact?.kind === "installed-key" ? fact.keyTag : []));
 }
 
 /** `trail` must contain all retained entries. */
 export function withdrawalsIn(trail: readonly AuditEntry[]): Withdrawals {
-  const ids = trail.flatMap(({ what, detail }) => {
-    const opening = what === "key" && Object.values(OPENINGS).find((one) => detail.startsWith(one));
-    return opening ? detail.slice(opening.length) : [];
-  });
+  const ids = trail.flatMap(({ fact }) =>
+    fact?.kind === "principal" && fact.change !== "created" ? fact.id : [],
+  );
   const filed = trail.reduce((last, { id }) => Math.max(last, id), 0);
   // An evicted entry is harmless only if a retained entry of another kind accounts for it.
   const harmless = trail.reduce(

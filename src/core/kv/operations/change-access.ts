@@ -34,7 +34,11 @@ export const changeAccess = operation({
   access: () => "admin",
   // Permissions can be revoked even while the disk is full.
   needsSpace: ({ change }) => addsRow(change),
-  acts: ({ change }) => [{ what: "key", detail: accessChangeText(change) }],
+  acts({ change }) {
+    const isCreation = change.kind === "add-principal" || change.kind === "add-expiring-principal";
+    const fact = isCreation ? ({ kind: "principal", change: "created", id: change.id } as const) : undefined;
+    return [{ what: "key", detail: accessChangeText(change), ...(fact && { fact }) }];
+  },
   valueCost: READS_NO_VALUE,
   apply({ change }, draft) {
     const isCounted = raisesAuthRevision(change, draft.principals);

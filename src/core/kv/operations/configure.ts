@@ -2,7 +2,6 @@ import type { Failure } from "../../base/errors.ts";
 import { LEASE_MS_MAX, LEASE_MS_MIN } from "../../base/limits.ts";
 import { count, field } from "../arguments/fields.ts";
 import { badRequest } from "../arguments/invalid-reasons.ts";
-import type { Act } from "../audit/entry.ts";
 import { operation } from "./operation.ts";
 import { READS_NO_VALUE } from "./value-cost.ts";
 
@@ -17,7 +16,11 @@ export const configure = operation({
   result: { leaderLeaseMs: count(25, "lease") },
   access: () => "admin",
   acts: ({ leaderLeaseMs: ms }) => [
-    { what: "setting", detail: `set lease to ${ms === 0 ? "off" : `${ms}ms`}` },
+    {
+      what: "setting",
+      detail: `set lease to ${ms === 0 ? "off" : `${ms}ms`}`,
+      fact: { kind: "leader-lease", ms },
+    },
   ],
   valueCost: READS_NO_VALUE,
   apply({ leaderLeaseMs }, draft) {
@@ -25,12 +28,6 @@ export const configure = operation({
     return { kind: "result", result: { kind: "configure", revision: draft.revision, leaderLeaseMs } };
   },
 });
-
-/** The leader lease that an audited action set, if any. Restores read it from backups, so the text is part of their format. */
-export function leaderLeaseIn({ what, detail }: Act): number | undefined {
-  const found = what === "setting" ? /^set lease to (?:off|(\d+)ms)$/.exec(detail) : null;
-  return found === null ? undefined : Number(found[1] ?? 0);
-}
 
 function invalidLeaseReason(leaseMs: number): Failure | undefined {
   if (leaseMs === 0) return undefined;

@@ -1,12 +1,12 @@
-import { hasRule } from "../../base/cluster-version.ts";
+import { CLUSTER_0_14, CLUSTER_FLOOR, hasRule } from "../../base/cluster-version.ts";
 import { count, field } from "../arguments/fields.ts";
 import { badRequest } from "../arguments/invalid-reasons.ts";
-import { invalidBackupNameReason, standInName, withReport } from "../watched-backups.ts";
+import { invalidBackupNameReason, reachOf, standInName, withReport } from "../watched-backups.ts";
 import { operation } from "./operation.ts";
 import { READS_NO_VALUE } from "./value-cost.ts";
 
 /**
- * Records the time up to which a backup is complete. With 0 it sets a mark in the side log instead. It does not
+ * Records the time up to which a backup is complete. With 0 and no problem, it sets a mark in the side log instead. It does not
  * increment the revision.
  */
 export const noteBackup = operation({
@@ -21,21 +21,27 @@ export const noteBackup = operation({
     mapEpoch: field("positiveIfAny", 4, "epoch"),
     // Used only at cluster versions that those releases never run.
     name: field("backupName", 5, "backup's name", invalidBackupNameReason),
+    problem: field("positiveIfAny", 6, "problem"),
   },
   result: {},
   access: () => "backup",
+  versionNeeded: ({ problem }) => (problem === undefined ? CLUSTER_FLOOR : CLUSTER_0_14),
   valueCost: READS_NO_VALUE,
-  apply({ untilMs, name, ...progress }, draft) {
+  apply({ untilMs, name, problem, ...progress }, draft) {
     const { sideLog, revision, author } = draft;
-    if (untilMs === 0) {
+    if (untilMs === 0 && problem === undefined) {
       sideLog.mark();
       sideLog.holds.onMark(progress, draft);
     } else {
       const principal = author.kind === "principal" ? author.id : "";
-      const report = { name: name ?? standInName(principal), principal, untilMs };
+      const report = { name: name ?? standInName(principal), principal, ...reachOf(untilMs, problem) };
       const isWatched = hasRule(draft.clusterVersion, "watched-backups");
       const exists = (id: string): boolean => draft.principals.get(id) !== undefined;
-      sideLog.noteBackups(isWatched ? withReport(sideLog.watched, report, exists) : [], untilMs);
+      sideLog.noteBackups(
+        draft.clusterVersion,
+        isWatched ? withReport(sideLog.watched, report, exists) : [],
+        untilMs,
+      );
     }
     return { kind: "result", result: { kind: "note-backup", revision } };
   },
@@ -59,7 +65,7 @@ export const retireBackup = operation({
         failure: badRequest(`no backup is called '${name}'; kvadm backup status lists them`),
       };
     const expectsNone = others.length === 0 && hasRule(clusterVersion, "expected-backups");
-    sideLog.noteBackups(others, expectsNone ? 0 : undefined);
+    sideLog.noteBackups(clusterVersion, others, expectsNone ? 0 : undefined);
     return { kind: "result", result: { kind: "retire-backup", revision } };
   },
 });

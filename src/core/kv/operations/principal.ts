@@ -36,7 +36,11 @@ export const principalCreate = operation({
     return problem === undefined ? undefined : badRequest(problem);
   },
   acts: ({ id, role, prefix }) => [
-    { what: "key", detail: `created ${id}, ${rightsText({ role, prefix, grants: [] })}` },
+    {
+      what: "key",
+      detail: `created ${id}, ${rightsText({ role, prefix, grants: [] })}`,
+      fact: { kind: "principal", change: "created", id },
+    },
   ],
   valueCost: READS_NO_VALUE,
   apply(operation, draft) {

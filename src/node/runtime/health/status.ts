@@ -1,7 +1,7 @@
 import { formatBallot, ROOT_GROUP } from "../../../core/base/ids.ts";
 import { GROUPS_MAX } from "../../../core/base/limits.ts";
 import { knownMetrics, type MetricEntry, metricOf } from "../../../core/base/metrics.ts";
-import { isMonitored } from "../../../core/kv/watched-backups.ts";
+import { isMonitored, problemNumber } from "../../../core/kv/watched-backups.ts";
 import type { LinkStats } from "../../../core/transport/service.ts";
 import { copyMetrics, defragmentMetrics, type SentCopy } from "../../../core/wire/disk-metrics.ts";
 import type {
@@ -227,7 +227,10 @@ export class Status {
     return sideLog.watched
       .filter((backup) => isMonitored(backup, (id) => principals.get(id) !== undefined))
       .sort((one, other) => other.untilMs - one.untilMs)
-      .map(({ name, untilMs }) => [`backup_until_ms:${name}`, untilMs]);
+      .flatMap(({ name, untilMs, problem }): MetricEntry[] => {
+        const time: MetricEntry = [`backup_until_ms:${name}`, untilMs];
+        return problem === undefined ? [time] : [time, [`backup_problem:${name}`, problemNumber(problem)]];
+      });
   }
 
   /** A defragmentation also renews the snapshot, if the node keeps one. That is then about as large as the state. */

@@ -215,8 +215,10 @@ export class MemberChanges {
   #audit(waiting: WaitingChange, next: Membership): undefined {
     if (waiting.audit !== undefined) return;
     waiting.audit = "adding";
-    const detail = `began to ${stepText(waiting.request.step)} (epoch ${next.epoch})`;
-    this.#context.auditNotes.addBefore({ ...waiting.sender, what: "member", detail }, () => {
+    const { step } = waiting.request;
+    const detail = `began to ${stepText(step)} (epoch ${next.epoch})`;
+    const fact = step.kind === "remove" ? ({ kind: "member-removal", name: step.name } as const) : undefined;
+    this.#context.auditNotes.addBefore({ ...waiting.sender, what: "member", detail, fact }, () => {
       waiting.audit = "added";
     });
   }

@@ -86,7 +86,10 @@ export function readAnswer(request: PresentRequest, source: ReadSource): ReplyBo
     case "audit":
       return {
         kind: "report",
-        content: encodeShape(AUDIT_ANSWER, auditPage(source.machine.audit, request.question)),
+        content: encodeShape(
+          AUDIT_ANSWER,
+          auditPage(source.machine.audit, request.question, request.withFacts),
+        ),
       };
     case "side-log":
       return {

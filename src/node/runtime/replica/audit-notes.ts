@@ -1,9 +1,8 @@
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { FieldWriter } from "../../../core/base/layout.ts";
 import type { Clock, Random } from "../../../core/base/seams.ts";
-import { encodeShape } from "../../../core/base/shape.ts";
 import { type ClockUncertainty, standstillOf } from "../../../core/kv/audit/clock-uncertainty.ts";
-import { AUDIT_NOTES, type AuditNote } from "../../../core/kv/audit/entry.ts";
+import { type AuditNote, encodeNotes } from "../../../core/kv/audit/entry.ts";
 import { CLIENT_BYTES, type RequestIdentity } from "../../../core/kv/command.ts";
 import type { Machine } from "../../../core/kv/machine.ts";
 import { encodeCommand } from "../../../core/wire/commands/command-codec.ts";
@@ -140,7 +139,10 @@ export class AuditNotes {
     // After a restart, a group replays old slots.
     if (this.#home.time.timeMs >= deadlineMs) return undefined;
     if (this.#waitingBytes >= bytesMax) return void this.#services.counters.add("audit_note_lost");
-    const command = encodeCommand(identity, { kind: "audit-note", notes: encodeShape(AUDIT_NOTES, notes) });
+    const command = encodeCommand(identity, {
+      kind: "audit-note",
+      notes: encodeNotes(this.#home.state.machine.clusterVersion, notes),
+    });
     this.#waitingBytes += command.length;
     const waiting = { command, deadlineMs, nextAttemptMs: Number.NEGATIVE_INFINITY, isTried: false };
     this.#waiting.add(waiting);

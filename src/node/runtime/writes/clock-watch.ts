@@ -1,12 +1,11 @@
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
-import { encodeShape } from "../../../core/base/shape.ts";
 import {
   type ClockEvent,
   clockText,
   standstillOf,
   type TimeSpan,
 } from "../../../core/kv/audit/clock-uncertainty.ts";
-import { AUDIT_NOTES } from "../../../core/kv/audit/entry.ts";
+import { encodeNotes } from "../../../core/kv/audit/entry.ts";
 import type { Operation } from "../../../core/kv/command.ts";
 import { changesAround, SKEW_MS_MAX } from "../../../core/kv/history/revision-at.ts";
 import { hasGapAt } from "../reads/time-reads.ts";
@@ -44,12 +43,18 @@ export class ClockWatch {
 
   /** The operation that the root group must propose before any other batch, so that no read sees a time without its uncertainty. */
   next(isBatchDue: boolean): Operation | undefined {
-    const { group, auditNotes } = this.#context;
+    const { group, auditNotes, state } = this.#context;
     const event = this.#look(isBatchDue);
     if (event === undefined) return undefined;
-    const note = { what: "setting", who: "", source: "", detail: clockText(group, event) } as const;
+    const note = {
+      what: "setting",
+      who: "",
+      source: "",
+      detail: clockText(group, event),
+      fact: { kind: "clock", group, event },
+    } as const;
     if (group !== ROOT_GROUP) return void auditNotes.add(note);
-    return { kind: "audit-note", notes: encodeShape(AUDIT_NOTES, [{ ...note, wallMs: 0 }]) };
+    return { kind: "audit-note", notes: encodeNotes(state.machine.clusterVersion, [{ ...note, wallMs: 0 }]) };
   }
 
   #look(isBatchDue: boolean): ClockEvent | undefined {

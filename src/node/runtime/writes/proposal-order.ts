@@ -1,4 +1,5 @@
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
+import type { ClusterVersion } from "../../../core/base/cluster-version.ts";
 import { type Failure, failure } from "../../../core/base/errors.ts";
 import type { Slot } from "../../../core/base/ids.ts";
 import {
@@ -8,11 +9,10 @@ import {
   SLOT_BYTES_MAX,
   SLOT_KEYS_MAX,
 } from "../../../core/base/limits.ts";
-import { encodeShape } from "../../../core/base/shape.ts";
 import { keyTagOf } from "../../../core/kv/access/certified.ts";
 import type { Principal } from "../../../core/kv/access/principal.ts";
 import { isPermanentAdmin } from "../../../core/kv/access/principal.ts";
-import { AUDIT_NOTES } from "../../../core/kv/audit/entry.ts";
+import { encodeNotes } from "../../../core/kv/audit/entry.ts";
 import { installationAct } from "../../../core/kv/audit/withdrawals.ts";
 import { changedKeysMax, type Operation } from "../../../core/kv/command.ts";
 import type { NodeKeys } from "../base/node-keys.ts";
@@ -147,13 +147,13 @@ export class ProposalOrder {
 
   /** Call when a new leader has applied its log. With `firstAdmin`, it bootstraps the cluster. */
   onLeading(firstAdmin: NodeKeys["founder"]): void {
-    const { principals, revision } = this.#context.state.machine;
+    const { principals, revision, clusterVersion } = this.#context.state.machine;
     this.#etcd.onLeading();
     this.#clockWatch.onLeading();
     if (firstAdmin === undefined) return;
     this.#bootstrap = bootstrapOperations(firstAdmin, principals.get(firstAdmin.id));
     // A cluster that starts empty has the id of its node files, which identifies them well enough.
-    if (revision > 0) this.#bootstrap.push(installationNote(firstAdmin.verifier));
+    if (revision > 0) this.#bootstrap.push(installationNote(firstAdmin.verifier, clusterVersion));
   }
 
   stopLeading(): void {
@@ -296,9 +296,9 @@ function bootstrapOperations(
   return present === undefined ? [create] : [{ kind: "principal-revoke", id }, create];
 }
 
-function installationNote(verifier: Uint8Array): Operation {
+function installationNote(verifier: Uint8Array, version: ClusterVersion): Operation {
   const note = { ...installationAct(keyTagOf(verifier)), who: "", source: "", wallMs: 0 };
-  return { kind: "audit-note", notes: encodeShape(AUDIT_NOTES, [note]) };
+  return { kind: "audit-note", notes: encodeNotes(version, [note]) };
 }
 
 /**

@@ -1,3 +1,4 @@
+import type { ClusterVersion } from "../../../core/base/cluster-version.ts";
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
 import { BACKUP_ID, backupsRow, SideLog } from "../../../core/kv/side-log.ts";
@@ -25,7 +26,7 @@ export class ExpectedBackups {
   }
 
   /** The backups lose their principals, because restored machines report under new keys. */
-  rows(crypto: Crypto): readonly StoredRow[] {
+  rows(crypto: Crypto, version: ClusterVersion): readonly StoredRow[] {
     const row = this.#stored && decodeStoredRow(crypto, this.#stored);
     if (row?.table !== "side" || row.body === undefined) return [];
     const { watched, backupUntilMs = 0 } = new SideLog([{ id: row.id, body: row.body }], 0);
@@ -33,6 +34,8 @@ export class ExpectedBackups {
       .filter((backup) => isMonitored(backup, (id) => this.#principals.has(id)))
       .map((backup) => ({ ...backup, principal: "" }));
     if (expected.length === 0) return [];
-    return [{ ...stateOperation(crypto, ROOT_GROUP, backupsRow(expected, backupUntilMs)), table: "side" }];
+    return [
+      { ...stateOperation(crypto, ROOT_GROUP, backupsRow(version, expected, backupUntilMs)), table: "side" },
+    ];
   }
 }

@@ -1,5 +1,11 @@
 import { concatBytes } from "../../../core/base/bytes.ts";
-import { CLUSTER_0_5, CLUSTER_0_12, hasRule, laterVersion } from "../../../core/base/cluster-version.ts";
+import {
+  CLUSTER_0_2,
+  CLUSTER_0_5,
+  CLUSTER_0_12,
+  hasRule,
+  laterVersion,
+} from "../../../core/base/cluster-version.ts";
 import { BALLOT_ZERO, type NodeId, ROOT_GROUP, slot } from "../../../core/base/ids.ts";
 import { inLineage } from "../../../core/base/lineage.ts";
 import type { Crypto } from "../../../core/base/seams.ts";
@@ -96,7 +102,8 @@ export function restoredState(source: RestoredSource, membership: Membership, cr
         yield rows.filter(({ table }) => !PAST_TABLES.has(table));
       }
       // Another member may restore an older snapshot with an older release, and must get the same state.
-      if (hasRule(machine.clusterVersion, "expected-backups")) yield backups.rows(crypto);
+      if (hasRule(machine.clusterVersion, "expected-backups"))
+        yield backups.rows(crypto, machine.clusterVersion ?? CLUSTER_0_2);
     },
   };
 }

@@ -23,6 +23,7 @@ const RECORD = z.object({
   cluster_time_ms: whole,
   mistimed: z.boolean().optional(),
   clock_ahead: z.boolean().optional(),
+  uncertain: z.object({ from_ms: whole, until_ms: whole }).optional(),
   revision: whole,
   keys: whole.optional(),
   principals: z.array(z.string()),

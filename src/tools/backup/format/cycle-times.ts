@@ -58,12 +58,20 @@ export function isAhead(record: BackupRecord): boolean {
   return isGroupAhead || isMistimed(record) || uncertaintyIn(record)?.untilMs === record.until_ms;
 }
 
-/** The `reason` of a change file. Released versions parse this text. */
-export function uncertaintyText({ fromMs, untilMs }: TimeSpan): string {
-  return `${SURE}: ${new Date(fromMs).toISOString()} to ${new Date(untilMs).toISOString()}`;
+/** The fields of a change file's record. 0.13.0, to which a cluster may be downgraded, reads the times from `reason`. */
+export function uncertaintyFields({ fromMs, untilMs }: TimeSpan): Pick<BackupRecord, "uncertain" | "reason"> {
+  const reason = `${SURE}: ${new Date(fromMs).toISOString()} to ${new Date(untilMs).toISOString()}`;
+  return { uncertain: { from_ms: fromMs, until_ms: untilMs }, reason };
 }
 
-export function uncertaintyIn({ index, reason = "" }: BackupRecord): BackupClockUncertainty | undefined {
+export function uncertaintyIn({
+  index,
+  uncertain,
+  reason = "",
+}: BackupRecord): BackupClockUncertainty | undefined {
+  if (uncertain !== undefined)
+    return { isSure: true, fromMs: uncertain.from_ms, untilMs: uncertain.until_ms };
+  // Releases up to 0.13.0 lack the field.
   const [, cause, from = "", until = ""] = /^(.*): (\S+) to (\S+)$/.exec(reason) ?? [];
   if (index === 0 || cause === undefined) return undefined;
   return { isSure: cause === SURE, fromMs: Date.parse(from), untilMs: Date.parse(until) };

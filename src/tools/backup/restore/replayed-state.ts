@@ -3,17 +3,17 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { compareBytes, equalBytes } from "../../../core/base/bytes.ts";
-import { hasRule } from "../../../core/base/cluster-version.ts";
+import { CLUSTER_0_2, hasRule } from "../../../core/base/cluster-version.ts";
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { TTL_MS_MIN } from "../../../core/base/limits.ts";
-import { decodeShape } from "../../../core/base/shape.ts";
+import { decodeShape, encodeShape } from "../../../core/base/shape.ts";
 import { keyTagOf, passwordTagOf } from "../../../core/kv/access/certified.ts";
 import { isPrincipalRow, Principals, principalsMeta } from "../../../core/kv/access/principals.ts";
-import { AUDIT_ENTRY } from "../../../core/kv/audit/entry.ts";
+import { AUDIT_ENTRY, noteAt } from "../../../core/kv/audit/entry.ts";
+import type { AuditRow } from "../../../core/kv/audit/trail.ts";
 import { BRIEF_TTL_MS } from "../../../core/kv/expiries.ts";
 import type { KeyInterval, KeyRecord } from "../../../core/kv/key-record.ts";
 import { keyText, textBytes } from "../../../core/kv/key-text.ts";
-import { leaderLeaseIn } from "../../../core/kv/operations/configure.ts";
 import { backupsRow, changedRow, type SideEntry } from "../../../core/kv/side-log.ts";
 import type { Row } from "../../../core/kv/slot-effects.ts";
 import type { Expiry, Lease, StateRow } from "../../../core/kv/state.ts";
@@ -202,7 +202,13 @@ export class ReplayedState {
     // The full backup's own timestamp may be in the future if the clock was wrong.
     const lastMs = restorePointMsOf(plan);
     if (newest.backups !== undefined && hasRule(this.#base.machine.clusterVersion, "expected-backups"))
-      await this.#put([backupsRow(watchedByName(newest.backups, lastMs), lastMs)]);
+      await this.#put([
+        backupsRow(
+          this.#base.machine.clusterVersion ?? CLUSTER_0_2,
+          watchedByName(newest.backups, lastMs),
+          lastMs,
+        ),
+      ]);
     const machine = {
       ...this.#base.machine,
       revision,
@@ -217,6 +223,10 @@ export class ReplayedState {
     const source = { manifest, rows: () => this.#allPages(manifest) };
     const writeTo = (sink: SeekableSink) => writeRows(source, sink, this.#replaying.job);
     return { ...source, writeTo, revoked, hasRevoked, lacking };
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   async close(): Promise<void> {
@@ -277,7 +287,8 @@ export class ReplayedState {
       const { revision, timeMs } = entry;
       const row = changedRow(entry);
       if (row === undefined) continue;
-      if (row.table !== "expiries") rows.push(row);
+      if (row.table === "audit") rows.push(this.#atBaseVersion(row));
+      else if (row.table !== "expiries") rows.push(row);
       else if (row.expiry?.kind === "ttl" && this.#wants(row.key)) {
         const text = keyText(row.key);
         // A moved key has touches in two groups' side logs. Its revisions determine their order.
@@ -359,6 +370,16 @@ export class ReplayedState {
     return hasKeys ? renewed : undefined;
   }
 
+  /** The restored cluster has the version of the full backup, even if an upgrade was finished after that. */
+  #atBaseVersion(row: AuditRow): AuditRow {
+    const entry = row.body && decodeShape(AUDIT_ENTRY, row.body);
+    if (typeof entry !== "object") return row;
+    return {
+      ...row,
+      body: encodeShape(AUDIT_ENTRY, noteAt(this.#base.machine.clusterVersion ?? CLUSTER_0_2, entry)),
+    };
+  }
+
   /** A record has the setting as of its time. Only the audit trail shows when it changed between two records. */
   #leaderLeaseMs(plan: RestorePlan): number {
     const atMs = restorePointMsOf(plan);
@@ -366,8 +387,8 @@ export class ReplayedState {
     let leaseMs = known.leader_lease_ms;
     for (const { body } of this.#table("audit")) {
       const entry = body && decodeShape(AUDIT_ENTRY, body);
-      if (typeof entry === "object" && entry.wallMs >= known.until_ms)
-        leaseMs = leaderLeaseIn(entry) ?? leaseMs;
+      if (typeof entry === "object" && entry.wallMs >= known.until_ms && entry.fact?.kind === "leader-lease")
+        leaseMs = entry.fact.ms;
     }
     return leaseMs;
   }

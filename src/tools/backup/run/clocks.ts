@@ -1,10 +1,10 @@
 import type { WatchPosition } from "../../../client/watches/watch-position.ts";
 import { decodeShape } from "../../../core/base/shape.ts";
-import { clockEventIn, type TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
+import type { TimeSpan } from "../../../core/kv/audit/clock-uncertainty.ts";
 import { AUDIT_ENTRY } from "../../../core/kv/audit/entry.ts";
 import type { SideEntry } from "../../../core/kv/side-log.ts";
 import type { BackupRecord, Position } from "../format/backup-record.ts";
-import { CLOCK_ERROR_MS, isMistimed, skipsTime, uncertaintyText } from "../format/cycle-times.ts";
+import { CLOCK_ERROR_MS, isMistimed, skipsTime, uncertaintyFields } from "../format/cycle-times.ts";
 import { isBefore, marksOf, type Place } from "../format/positions.ts";
 
 /** Maximum tolerated skew of the leader's clock. Unsynchronized clocks drift, but a steady offset is harmless. */
@@ -86,12 +86,12 @@ export class CycleTimes {
 
   readonly onSideEntry = ({ change }: SideEntry): void => {
     const entry = change.kind === "audit" && change.body ? decodeShape(AUDIT_ENTRY, change.body) : undefined;
-    const event = typeof entry === "object" ? clockEventIn(entry) : undefined;
-    if (event !== undefined && event.kind !== "stands") this.#noted.push(event);
+    const fact = typeof entry === "object" ? entry.fact : undefined;
+    if (fact?.kind === "clock" && fact.event.kind !== "stands") this.#noted.push(fact.event);
   };
 
   /** The record's fields about clock errors. Call after the last change, with the timestamp of the cycle's mark. */
-  errors(markMs: number): Pick<BackupRecord, "mistimed" | "clock_ahead" | "reason"> {
+  errors(markMs: number): Pick<BackupRecord, "mistimed" | "clock_ahead" | "uncertain" | "reason"> {
     const [fromMs, untilMs] = [this.#last.until_ms, this.#cycle.until_ms];
     const mistimed = markMs < untilMs || this.#isFuture(markMs);
     const spans = [...this.#noted];
@@ -109,7 +109,7 @@ export class CycleTimes {
     return {
       ...(mistimed && { mistimed }),
       clock_ahead: this.#hasFuture || this.#changesMs > untilMs,
-      ...(span.fromMs + 1 < span.untilMs && { reason: uncertaintyText(span) }),
+      ...(span.fromMs + 1 < span.untilMs && uncertaintyFields(span)),
     };
   }
 

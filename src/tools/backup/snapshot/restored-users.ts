@@ -11,7 +11,7 @@ import { isPermanentAdmin, isUnrestricted } from "../../../core/kv/access/princi
 import { Principals, type ReadonlyPrincipals } from "../../../core/kv/access/principals.ts";
 import type { AuditEntry } from "../../../core/kv/audit/entry.ts";
 import { AuditTrail } from "../../../core/kv/audit/trail.ts";
-import { installationsIn, withdrawalAct, withdrawalsIn } from "../../../core/kv/audit/withdrawals.ts";
+import { installationsIn, withdrawalsIn } from "../../../core/kv/audit/withdrawals.ts";
 import { hasSkipped } from "../../../core/kv/operations/advance-revision.ts";
 import type { PrincipalRow } from "../../../core/kv/state.ts";
 import type { KeyOrigin } from "../../../node/settings/node-file.ts";
@@ -81,7 +81,7 @@ function isNewer({ id, origin }: FirstAdmin, { principals, trail, manifest }: Sn
   const { ids, isComplete } = withdrawalsIn(trail);
   if (ids.includes(id) || installationsIn(trail).length > 0 || !isComplete) return false;
   const namesake = principals.get(id);
-  const creations = trail.filter((entry) => isCreation(entry, id)).length;
+  const creations = changesOf(id, trail).filter((change) => change === "created").length;
   // `--without-revoked` removes a user and leaves no entry.
   if (creations > (namesake ? 1 : 0)) return false;
   if (!namesake && manifest?.membership.members.some(({ key }) => key !== undefined)) return false;
@@ -97,12 +97,11 @@ function isNewer({ id, origin }: FirstAdmin, { principals, trail, manifest }: Sn
 function isDismissed(id: string, { principals, trail }: SnapshotUsers): boolean {
   const namesake = principals.get(id);
   if (namesake) return !isUnrestricted(namesake);
-  const { detail } = withdrawalAct("revoked", id);
-  return trail.find((entry) => entry.detail === detail || isCreation(entry, id))?.detail === detail;
+  return changesOf(id, trail).find((change) => change === "revoked" || change === "created") === "revoked";
 }
 
-function isCreation({ detail }: AuditEntry, id: string): boolean {
-  return detail.startsWith(`created ${id},`);
+function changesOf(id: string, trail: readonly AuditEntry[]): readonly string[] {
+  return trail.flatMap(({ fact }) => (fact?.kind === "principal" && fact.id === id ? fact.change : []));
 }
 
 export function adminsIn(principals: ReadonlyPrincipals): readonly string[] {

@@ -3,6 +3,7 @@ import { confirmHalfDone } from "../../../../src/cli/kvadm/members/replacement.t
 import { Arguments, type Run } from "../../../../src/cli/shared/program/command.ts";
 import type { AuditPage } from "../../../../src/client/reports.ts";
 import { nodeId } from "../../../../src/core/base/ids.ts";
+import { factInText } from "../../../../src/core/kv/audit/facts.ts";
 import type { Membership } from "../../../../src/core/paxos/membership/membership.ts";
 import { withLearner, without, withVote } from "../../../../src/core/paxos/membership/membership-step.ts";
 import type { MembersView } from "../../../../src/core/wire/member-messages.ts";
@@ -95,7 +96,8 @@ t.test("the old node is removed only from a membership in which the new one vote
 
 t.test("a name is ruled out as a former member only if all former members are known", async (t) => {
   const verdict = (membership: Membership, name: string, ...details: string[]) => {
-    const audit = async () => ({ entries: details.map((detail) => ({ detail })) }) as unknown as AuditPage;
+    const audit = async () =>
+      ({ entries: details.map((detail) => ({ detail, fact: factInText(detail) })) }) as unknown as AuditPage;
     return wasMember({ audit }, viewOf(membership), name);
   };
   const [withoutFirst, withoutFourth] = [without(FOUR, nodeId(1)), without(FIVE, nodeId(4))];

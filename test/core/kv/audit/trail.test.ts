@@ -1,4 +1,5 @@
 import t from "tap";
+import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
 import { AUDIT_PAGE_MAX, MESSAGE_BYTES_MAX } from "../../../../src/core/base/limits.ts";
 import { encodeShape } from "../../../../src/core/base/shape.ts";
 import { AUDIT_KINDS, type AuditNote } from "../../../../src/core/kv/audit/entry.ts";
@@ -70,10 +71,11 @@ t.test("a trail that restarts from its rows goes on like one that never stopped"
         if (typeof one === "number") trail.setLimit(one);
         else trail.add(one.what === "compact" ? note(one.who, "x") : deletion(one.who, "p", one));
       }
-      const rows = restarted.takeRows();
+      const rows = restarted.takeRows(CLUSTER_LATEST);
       for (const { id, body } of rows) body === undefined ? disk.delete(id) : disk.set(id, body);
       return (
-        JSON.stringify(rows) === JSON.stringify(steady.takeRows()) && restarted.dropped === steady.dropped
+        JSON.stringify(rows) === JSON.stringify(steady.takeRows(CLUSTER_LATEST)) &&
+        restarted.dropped === steady.dropped
       );
     });
   });

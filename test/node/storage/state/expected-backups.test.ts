@@ -1,3 +1,4 @@
+import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
 import t from "tap";
 import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { backupsRow } from "../../../../src/core/kv/side-log.ts";
@@ -13,13 +14,13 @@ function rowOf(principalsByName: Record<string, string>) {
     principal,
     untilMs: 5,
   }));
-  return { ...stateOperation(crypto, ROOT_GROUP, backupsRow(watched, 5)), table: "side" } as const;
+  return { ...stateOperation(crypto, ROOT_GROUP, backupsRow(CLUSTER_LATEST, watched, 5)), table: "side" } as const;
 }
 
 t.test("a restored cluster expects neither a retired backup nor that of a removed member", async (t) => {
   const backups = new ExpectedBackups();
-  t.same(backups.rows(crypto), []);
+  t.same(backups.rows(crypto, CLUSTER_LATEST), []);
   backups.note(rowOf({ retired: "nightly" }));
   backups.note(rowOf({ vault: "nightly", removed: "kvd-backup-0123abcd" }));
-  t.same(backups.rows(crypto), [rowOf({ vault: "" })]);
+  t.same(backups.rows(crypto, CLUSTER_LATEST), [rowOf({ vault: "" })]);
 });

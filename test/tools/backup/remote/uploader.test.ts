@@ -2,7 +2,6 @@ import { dirname } from "node:path";
 import t from "tap";
 import { present } from "../../../../src/core/base/assert.ts";
 import { localError } from "../../../../src/core/base/program-error.ts";
-import { OBSTACLE_MS } from "../../../../src/core/kv/watched-backups.ts";
 import { Volume } from "../../../../src/lab/disk/volume.ts";
 import type { BackupRecord } from "../../../../src/tools/backup/format/backup-record.ts";
 import { withRemoteBackup } from "../../../../src/tools/backup/remote/remote-backup.ts";
@@ -25,7 +24,7 @@ async function newJob(files: Files, { owner = "a", keep = {}, volume = new Volum
   const disk = new TrialDisk(volume);
   const writer = await BackupWriter.open("/backup", disk);
   const clock = node(1).host;
-  const reported: number[] = [];
+  const reported: (number | string)[] = [];
   const remoteOf = (to: Files, step?: () => void) =>
     new MemoryRemote(to, (path) => disk.read(`/backup/${path}`), step);
   const uploaderOf = (remote: MemoryRemote) =>
@@ -34,7 +33,7 @@ async function newJob(files: Files, { owner = "a", keep = {}, volume = new Volum
       owner,
       clock,
       read: () => writer.read(),
-      onCopied: async (ms, _, obstacle) => void reported.push(obstacle ? OBSTACLE_MS[obstacle] : ms),
+      onCopied: async (ms, _, obstacle) => void reported.push(obstacle ?? ms),
     });
   /** With `full`, it starts a generation. */
   const save = async (full?: "full"): Promise<BackupRecord> => {
@@ -92,7 +91,11 @@ t.test(
       const left = new Map(files);
       job.reported.length = 0;
       isDone = (await Promise.allSettled([job.upload(left, failingAfter(steps))]))[0].status === "fulfilled";
-      t.ok((await restoredMs(left)) >= Math.max(before, ...job.reported), `killed after ${steps} steps`);
+      t.ok(
+        (await restoredMs(left)) >=
+          Math.max(before, ...job.reported.filter((one) => typeof one === "number")),
+        `killed after ${steps} steps`,
+      );
       await job.upload(left);
       t.equal(await restoredMs(left), last.until_ms);
     }
@@ -307,7 +310,7 @@ t.test("a job reports unreadable files only if a restore needs them, and prunes 
     return job.reported.at(-1);
   };
   for (const archived of ["/", ".snap", ".changes", last.folder])
-    t.equal(await reportWith(archived), OBSTACLE_MS.unreadable);
+    t.equal(await reportWith(archived), "unreadable");
   t.equal(await reportWith(old.folder), last.until_ms);
   t.same(generationsIn(files), [old.folder, last.folder]);
   await job.upload();
@@ -362,7 +365,7 @@ t.test("an archived generation that no record lists blocks a restore only if it 
     const remote = job.remoteOf(files);
     remote.isArchived = (path) => path.startsWith(name);
     await job.uploaderOf(remote).next(QUIET_JOB);
-    t.equal(job.reported.at(-1), blocks ? OBSTACLE_MS.unreadable : until_ms);
+    t.equal(job.reported.at(-1), blocks ? "unreadable" : until_ms);
     const plan = withRemoteBackup(remote, QUIET_JOB, (directory) => planRestore(directory, {}, QUIET_JOB));
     if (blocks) await t.rejects(plan, { code: "ambiguous_history" });
     else t.equal(restorePointMsOf(await plan), until_ms);
@@ -395,7 +398,7 @@ t.test("a job reports a missing file in another job's newer generation", async (
   await job.upload(new Map(files));
   files.delete(`${other.folder}/00000001.changes`);
   await job.upload();
-  t.same(job.reported.slice(-2), [own.until_ms, OBSTACLE_MS.unreadable]);
+  t.same(job.reported.slice(-2), [own.until_ms, "unreadable"]);
 });
 
 t.test(

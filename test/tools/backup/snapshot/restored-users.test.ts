@@ -37,7 +37,11 @@ const ofEtcd = (...users: StoredPrincipal[]) => ({ principals: new Principals(us
 
 t.test("only a key that the lost cluster cannot have withdrawn is installed", async (t) => {
   const [ops, namesake] = [user("ops", OTHER_KEY), user("admin", OTHER_KEY)];
-  const secured: Act = { what: "key", detail: "created admin, admin" };
+  const secured: Act = {
+    what: "key",
+    detail: "",
+    fact: { kind: "principal", change: "created", id: "admin" },
+  };
   // The outcomes are for a generated key, an inherited one, and one in the files of an earlier release.
   const expect = (outcomes: string, cases: Record<string, SnapshotUsers>): void => {
     for (const [name, users] of Object.entries(cases)) {

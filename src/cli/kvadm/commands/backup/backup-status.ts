@@ -1,4 +1,3 @@
-import { NEVER_MS } from "../../../../core/kv/watched-backups.ts";
 import { printable } from "../../../../system/text/key-text.ts";
 import { backupAges, showAge } from "../../../../tools/monitor/backup-findings.ts";
 import { answeredOf } from "../../../../tools/monitor/findings.ts";
@@ -38,7 +37,7 @@ async function status(run: Run): Promise<Result> {
   });
   const rows = backups.map((backup) => [
     printable(backup.name),
-    backup.untilMs === NEVER_MS || backup.obstacle ? "-" : new Date(backup.untilMs).toISOString(),
+    backup.problem ? "-" : new Date(backup.untilMs).toISOString(),
     showAge(backup),
     backup.obstacle ?? (backup.isLate ? "late" : "ok"),
   ]);

@@ -1,7 +1,7 @@
 import { randomInt } from "node:crypto";
 import type { Job } from "../../../../core/base/job.ts";
 import { ProgramError } from "../../../../core/base/program-error.ts";
-import { OBSTACLE_MS, type Obstacle } from "../../../../core/kv/watched-backups.ts";
+import type { BackupReach, Obstacle } from "../../../../core/kv/watched-backups.ts";
 import { pause } from "../../../../system/io/system-timers.ts";
 import { GenerationTaken } from "../../../../tools/backup/remote/generation-upload.ts";
 import type { Remote } from "../../../../tools/backup/remote/remote.ts";
@@ -44,7 +44,7 @@ export class Uploads {
   readonly #needsEncryption: boolean;
   readonly #stopping = new AbortController();
   #background: Promise<void> | undefined;
-  #reportMs: number | undefined;
+  #reach: BackupReach | undefined;
   #isDue = false;
   #taken: GenerationTaken | undefined;
   /** Failed claims since the last upload. */
@@ -60,8 +60,8 @@ export class Uploads {
     const onCopied = (untilMs: number, signal: AbortSignal, obstacle?: Obstacle): Promise<void> => {
       this.untilMs = untilMs;
       this.#claims = 0;
-      this.#reportMs = obstacle === undefined ? untilMs : OBSTACLE_MS[obstacle];
-      return this.#report.send(this.#reportMs, signal);
+      this.#reach = obstacle === undefined ? { untilMs } : { untilMs: 0, problem: obstacle };
+      return this.#report.send(this.#reach, signal);
     };
     this.#uploader = new Uploader({ remote, owner, clock, read: () => writer.read(), onCopied });
   }
@@ -69,7 +69,7 @@ export class Uploads {
   /** Runs one upload cycle. After GenerationTaken, call `beforeCycle` and take another backup. */
   async once(job: Job): Promise<void> {
     if (this.#needsEncryption) {
-      await this.#report.send(OBSTACLE_MS.unencrypted, job.signal);
+      await this.#report.send({ untilMs: 0, problem: "unencrypted" }, job.signal);
       throw new ProgramError(
         `nothing is uploaded, because anyone who can read '${this.remote.name}' could read all data: ` +
           "pass --encrypt-to, or accept that with KVD_BACKUP_UPLOAD_UNENCRYPTED=true",
@@ -78,7 +78,7 @@ export class Uploads {
     }
     const lock = await this.#context.writer.lockUploads();
     try {
-      await this.#report.send(this.#reportMs, job.signal);
+      await this.#report.send(this.#reach, job.signal);
       await this.#uploader.next(job);
     } catch (error) {
       if (!(error instanceof GenerationTaken)) throw error;

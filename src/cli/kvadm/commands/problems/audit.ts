@@ -1,7 +1,6 @@
 import type { Client } from "../../../../client/client.ts";
 import type { AuditEntry, AuditOptions, AuditPage } from "../../../../client/reports.ts";
 import { AUDIT_ENTRIES_MAX } from "../../../../core/base/limits.ts";
-import { clockEventIn } from "../../../../core/kv/audit/clock-uncertainty.ts";
 import { AUDIT_KINDS } from "../../../../core/kv/audit/entry.ts";
 import { auditEntryJson, auditJson } from "../../../../gateway/http-api/v1/report-routes.ts";
 import { printable } from "../../../../system/text/key-text.ts";
@@ -53,7 +52,7 @@ async function audit(run: Run): Promise<Result> {
     const { since, until } = filter;
     const settings =
       (since ?? until) && (await client.operator.audit({ since, until, what: "setting", who: "" }));
-    const uncertainty = settings?.entries.find(clockEventIn);
+    const uncertainty = settings?.entries.find(({ fact }) => fact?.kind === "clock");
     if (uncertainty !== undefined)
       warn(run, `some entries may fall outside this time range, because ${uncertainty.detail}`);
     return newest(client, filter, limit);
