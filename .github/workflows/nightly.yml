@@ -45,7 +45,6 @@ jobs:
           - npm run check -- undo
           - npm run check -- undo --kube
           - npm run check -- mutants
-          - npm run check -- seeds
           - npm run check -- fuzz
           - npm run check -- engine
           - npm run check -- applications

@@ -10,7 +10,9 @@ import type { RunSize, SwarmPlan } from "./world/swarm-plan.ts";
 /** Defaults for a small run, which has no coverage requirements. */
 const NOTHING: Omit<RunSize, "faultsForMs"> = { virtualMsMin: 0, answersMin: 1, faultKindsMin: 0 };
 
-export interface SimulationOptions extends SwarmWorldOptions, Partial<typeof NOTHING> {
+export interface SimulationOptions<Plan = SwarmPlan>
+  extends SwarmWorldOptions<Plan>,
+    Partial<typeof NOTHING> {
   readonly observer?: SimulationObserver;
   readonly branch?: Branch;
 }

@@ -1,14 +1,13 @@
 import t from "tap";
-import { KEPT_SEEDS } from "../framework/simulation/kept-seeds.ts";
-import { RUNS } from "../framework/simulation/swarm-run.ts";
+import { runScripted, SCRIPTED_CASES } from "../framework/simulation/scripted-plans.ts";
 
 // The runner still ends a file that falls silent.
 t.setTimeout(0);
 
-for (const kept of KEPT_SEEDS.filter(({ run }) => run === "shard-swarm")) {
-  t.test(`the groups act as one store in seed ${kept.seed}, kept because ${kept.about}`, async (t) => {
-    const result = await RUNS[kept.run](kept.seed);
-    t.equal(result.failure, undefined, result.failure ?? "clean");
-    t.ok("answered" in result && Number(result.answered) > 50, "enough has happened");
+for (const scripted of SCRIPTED_CASES.filter(({ hasShards }) => hasShards))
+  t.test(`the groups act as one store while ${scripted.about}`, async (t) => {
+    const { failure, missed, answered } = await runScripted(scripted, 1);
+    t.equal(failure, undefined, failure ?? "clean");
+    t.same(missed, []);
+    t.ok(answered > 50, "enough has happened");
   });
-}

@@ -1,7 +1,7 @@
 import t from "tap";
 import { runSeed } from "../framework/simulation/swarm-run.ts";
 
-/** SEEDS=a..b runs those instead. The kept seeds run at night, in `swarm.nightly.test.ts`. */
+/** SEEDS=a..b runs those instead. More run at night, in `swarm.nightly.test.ts`. */
 const [FIRST, LAST] = (process.env["SEEDS"] ?? "5..5").split("..").map(Number) as [number, number];
 
 const seeds = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);

@@ -1,6 +1,6 @@
 import t from "tap";
 import { STORAGE_PATHS } from "../../src/node/storage/sizes.ts";
-import { KEPT_SEEDS, reachCase } from "../framework/simulation/kept-seeds.ts";
+import { runScripted, SCRIPTED_CASES } from "../framework/simulation/scripted-plans.ts";
 import { runSeed } from "../framework/simulation/swarm-run.ts";
 
 /**
@@ -9,30 +9,33 @@ import { runSeed } from "../framework/simulation/swarm-run.ts";
  */
 const RARE_PATHS = /^state-from-|^snapshot-without-room$|^large-row-deferred$|^flush-held$/;
 
+const SEEDS = { min: 6, max: 60 };
+
 const occurred = new Set<string>();
 
 t.setTimeout(0);
 
-t.test("the first seeds pass, and so does a seed for each kept case", async (t) => {
-  for (const one of [1, 2, 3, 4, 5, 6, ...KEPT_SEEDS]) {
-    const { failure, counts } = await (typeof one === "number"
-      ? runSeed(one)
-      : reachCase(one, (line) => t.comment(line)));
+t.test("each scripted case is reached with another seed too", async (t) => {
+  for (const scripted of SCRIPTED_CASES) {
+    const { failure, missed, counts } = await runScripted(scripted, 2);
     t.equal(failure, undefined, failure ?? "clean");
-    if (typeof one === "number" || one.run === "swarm") for (const name of counts.keys()) occurred.add(name);
+    t.same(missed, [], scripted.about);
+    for (const name of counts.keys()) occurred.add(name);
   }
 });
 
-t.test("together the seeds take the paths of the storage, and meet the faults of disks", async (t) => {
+t.test("random seeds take the paths of the storage, and meet the faults of disks", async (t) => {
   const faults = ["power-cut", "blackout", "torn-rows", "full-disk", "slow-disk", "damage", "flipped-bit"];
   const expected = [
     ...STORAGE_PATHS.filter((path) => !RARE_PATHS.test(path)).map((path) => `storage:${path}`),
     ...faults.map((fault) => `fault:${fault}`),
     ...["message:accept", "message:promise", "request:mutate", "reply:result"],
   ];
-  t.same(
-    expected.filter((name) => !occurred.has(name)),
-    [],
-    "if one is missing, add it to a case in test/framework/simulation/kept-seeds.ts, and run `npm run check -- seeds`",
-  );
+  const missing = () => expected.filter((name) => !occurred.has(name));
+  for (let seed = 1; seed <= SEEDS.min || (seed <= SEEDS.max && missing().length > 0); seed++) {
+    const { failure, counts } = await runSeed(seed);
+    t.equal(failure, undefined, failure ?? `seed ${seed}`);
+    for (const name of counts.keys()) occurred.add(name);
+  }
+  t.same(missing(), []);
 });

@@ -1,12 +1,13 @@
 import { checkAlarms } from "../oracles/alarms.ts";
 import { judgeKeys } from "../oracles/history/judgement.ts";
 import { resultOf, type SimulationOptions, type SimulationResult } from "../simulation.ts";
+import type { ShardPlan } from "./plan.ts";
 import { recoverShards } from "./recovery.ts";
 import { Restore } from "./restore.ts";
 import { ShardWorld } from "./world.ts";
 
 /** Runs one seed that moves shards under fault injection, followed by a period in which the cluster must recover. */
-export async function simulateShards(options: SimulationOptions): Promise<SimulationResult> {
+export async function simulateShards(options: SimulationOptions<ShardPlan>): Promise<SimulationResult> {
   const world = new ShardWorld(options);
   const { plan, history, programs } = world;
   const { members, trace, scheduler, ledger } = world.cluster;

@@ -49,12 +49,11 @@ export class ShardWorld {
   /** The virtual time at which the faults ended; 0 until then. */
   healedMs = 0;
 
-  constructor(options: SwarmWorldOptions) {
+  constructor(options: SwarmWorldOptions<ShardPlan>) {
     const random = new SeededRandom(options.seed);
-    const plan = withSmallReserve(
-      drawShardPlan(random.fork(), options.faultsForMs, options.without),
-      options.seed,
-    );
+    const plan =
+      options.plan ??
+      withSmallReserve(drawShardPlan(random.fork(), options.faultsForMs, options.without), options.seed);
     const cluster = new ShardedCluster({
       ...options,
       plan,

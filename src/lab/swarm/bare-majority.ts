@@ -37,7 +37,8 @@ export async function loseMinority(world: World): Promise<void> {
   if (followers.some((member) => chosenOf(member) + world.plan.windowSlots < chosenOf(leader)))
     world.trace.count("situation:bare-majority-far-behind");
   const survivors = followers.filter((member) => !lost.includes(member));
-  if (world.random.isLucky(CRASH_CHANCE)) restart(world.random.pick(survivors));
+  if (world.plan.script?.crashesSurvivor ?? world.random.isLucky(CRASH_CHANCE))
+    restart(world.random.pick(survivors));
   if (survivors.some(isStarting)) world.trace.count("situation:bare-majority-starting");
   for (const member of lost) member.keepDown();
   await expectWrite(world, `the loss of ${lost.map(({ name }) => name).join(", ")}`, survivors);

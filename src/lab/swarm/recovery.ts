@@ -100,7 +100,8 @@ async function changeBehindNat(world: SwarmWorld): Promise<void> {
   // A node that closes an expired link may notify the old port. The watch must then fail over, as it would without roaming.
   const closed = () => world.members.reduce((sum, member) => sum + member.closedClients, 0);
   const before = closed();
-  for (let left = isRoaming ? ROAMING_ROUNDS : 1; left > 0; left--) {
+  const mustGoOn = () => plan.script?.roamsUntilLinkAges === true && closed() === before;
+  for (let left = isRoaming ? ROAMING_ROUNDS : 1; left > 0 || mustGoOn(); left--) {
     await world.runFor(random.below(WATCH_IDLE_MS_MAX));
     world.changePorts();
     clients.changeWatched();

@@ -54,7 +54,9 @@ export function transportOf(kind: SwarmPlan["transport"]): TransportFactory {
   return kind === "encrypted" ? openEncrypted : openEndpoint;
 }
 
-export interface SwarmWorldOptions extends SeededRun {
+export interface SwarmWorldOptions<Plan = SwarmPlan> extends SeededRun {
+  /** By default it is drawn from the seed. */
+  readonly plan?: Plan;
   readonly faultsForMs: number;
   /** Fault types to omit from the seed's plan. */
   readonly without?: readonly Fault[];
@@ -92,10 +94,9 @@ export class SwarmWorld {
   constructor(options: SwarmWorldOptions) {
     this.#options = options;
     this.random = new SeededRandom(options.seed);
-    const plan = withSmallReserve(
-      drawPlan(this.random.fork(), options.faultsForMs, options.without),
-      options.seed,
-    );
+    const plan =
+      options.plan ??
+      withSmallReserve(drawPlan(this.random.fork(), options.faultsForMs, options.without), options.seed);
     this.plan = plan;
     this.trace = new Trace(options.crypto, () => this.scheduler.nowMs, options.observer);
     this.#bounds = drawBounds(options.seed, this.trace);

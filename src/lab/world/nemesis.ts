@@ -36,6 +36,8 @@ const STORM_PAUSE_MS_MAX = 300;
 /** The fraction of membership changes that add a node, if one is available, and the maximum delay before it starts. */
 const JOIN_CHANCE = 0.4;
 const JOIN_MS_MAX = 2000;
+/** How soon a scripted incident is tried again. */
+const RETRY_MS = 250;
 
 /** A client machine, whose application may be killed. */
 export interface ClientProgram {
@@ -90,7 +92,9 @@ export class Nemesis {
   constructor(options: NemesisOptions) {
     this.#options = options;
     const { random, plan, members, clients } = options;
-    this.#incidents = plan.faults.filter(isIncident).filter((incident) => !FINAL.has(incident));
+    this.#incidents = plan.script
+      ? []
+      : plan.faults.filter(isIncident).filter((incident) => !FINAL.has(incident));
     this.#first = [...this.#incidents];
     this.#disks = new DiskNemesis({ ...options, random: random.fork() });
     this.#messages = new MessageNemesis({ ...options, random: random.fork() });
@@ -109,6 +113,11 @@ export class Nemesis {
 
   start(): void {
     const { random, plan, scheduler } = this.#options;
+    if (plan.script !== undefined) {
+      for (const { atMs, fault, until } of plan.script.incidents)
+        scheduler.at(atMs, () => this.#insist(fault, until));
+      return;
+    }
     for (const fault of plan.faults.filter(isIncident).filter((incident) => FINAL.has(incident))) {
       const part = FINAL_FROM + random.fraction() * (FINAL_TO - FINAL_FROM);
       scheduler.after(part * plan.faultsForMs, () => this.#cause(fault));
@@ -129,6 +138,13 @@ export class Nemesis {
     this.#occurred("new-port");
     this.#options.trace.add(host.name, "new-port");
     this.#options.network.changePorts(host);
+  }
+
+  #insist(fault: Incident, until = `fault:${fault}`): void {
+    const { trace, scheduler } = this.#options;
+    if (this.#isHealing || trace.counts.has(until)) return;
+    this.#cause(fault);
+    scheduler.after(RETRY_MS, () => this.#insist(fault, until));
   }
 
   #goOn(): void {

@@ -203,6 +203,18 @@ export interface SwarmPlan {
   readonly hasGateways: boolean;
   /** Until this time the members act as the oldest release; then all restart as the current one. Usually 0. */
   readonly upgradeAtMs: number;
+  /** Only in a plan that a test has written. */
+  readonly script?: Script;
+}
+
+/** Takes the place of chance, so that a run reaches its case whatever its seed and timing. */
+export interface Script {
+  /** The only incidents. Each is repeated until the trace has counted `until`, or by default the fault. */
+  readonly incidents: readonly { readonly atMs: number; readonly fault: Incident; readonly until?: string }[];
+  /** Whether a member of the bare majority crashes too, once the faults have ended. */
+  readonly crashesSurvivor?: true;
+  /** Whether watchers keep moving to new ports until a node has closed a link because of its age. */
+  readonly roamsUntilLinkAges?: true;
 }
 
 export type Keeping = Pick<
