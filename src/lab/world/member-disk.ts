@@ -58,7 +58,7 @@ export class MemberDisk {
   readonly #options: MemberDiskOptions;
   /** No longer updated once the disk is replaced. */
   readonly record: DiskRecord;
-  #identity: InitialIdentity;
+  identity: InitialIdentity;
   /** Undefined until the first startup creates the data directory. */
   volume: Volume | undefined;
   /** The storage of the current process, once it is open. */
@@ -87,7 +87,7 @@ export class MemberDisk {
   logDamage: "entries" | "anywhere" | undefined;
 
   constructor(identity: InitialIdentity, options: MemberDiskOptions) {
-    this.#identity = identity;
+    this.identity = identity;
     this.#options = options;
     this.record = new DiskRecord(identity);
   }
@@ -178,7 +178,7 @@ export class MemberDisk {
   /** Replaces the disk with an empty one, on which the node is reinitialized. */
   wipe(): void {
     this.replace({ volume: undefined });
-    this.#identity = { ...this.#identity, incarnation: this.#options.random.bytes(16) };
+    this.identity = { ...this.identity, incarnation: this.#options.random.bytes(16) };
   }
 
   /** Fills the disk, leaving only this much free space, until `heal`. */
@@ -214,7 +214,7 @@ export class MemberDisk {
     if (this.volume !== undefined) return this.volume;
     const volume = new Volume();
     const disk = new SimulatedDisk(volume, { sizes: SIZES, later: (end) => end(), wait: async () => {} });
-    await initDataDirectory(DATA_DIRECTORY, this.#identity, this.#options.crypto, { disk });
+    await initDataDirectory(DATA_DIRECTORY, this.identity, this.#options.crypto, { disk });
     this.volume ??= volume;
     return this.volume;
   }

@@ -2,7 +2,7 @@ import { AssertionError } from "../../core/base/assert.ts";
 import type { Bounds } from "../../core/base/bounds.ts";
 import { copyBytes, EMPTY_BYTES } from "../../core/base/bytes.ts";
 import { type NodeId, nodeId } from "../../core/base/ids.ts";
-import type { Address, Crypto, Network } from "../../core/base/seams.ts";
+import type { Address, Crypto, Lookup, Network } from "../../core/base/seams.ts";
 import { isLoopback } from "../../core/base/text/endpoint-text.ts";
 import { LOG_TAIL } from "../../core/paxos/log/log-tail.ts";
 import type { ChangeRefusal } from "../../core/paxos/membership/change-refusal.ts";
@@ -19,6 +19,7 @@ import { MESSAGE_TYPE } from "../../core/wire/payload.ts";
 import type { NodeStatus } from "../../core/wire/status-messages.ts";
 import type { NodeDeps } from "../../node/runtime/base/node-deps.ts";
 import type { NodeKeys } from "../../node/runtime/base/node-keys.ts";
+import type { NodeOptions } from "../../node/runtime/base/node-options.ts";
 import type { NodeRecorder } from "../../node/runtime/base/node-recorder.ts";
 import type { Step } from "../../node/runtime/base/step.ts";
 import { KvdNode } from "../../node/runtime/node.ts";
@@ -63,6 +64,10 @@ export interface MemberOptions extends WorldContext {
   readonly onLog?: (event: string, fields: Readonly<Record<string, unknown>>) => void;
   /** Log retention and snapshot frequency. */
   readonly keeping?: Keeping;
+  /** Overrides any of the node's options. */
+  readonly nodeOptions?: Partial<NodeOptions>;
+  /** Resolves the members' host names. */
+  readonly lookup?: Lookup | undefined;
   readonly sizes?: Sizes;
   readonly bounds?: Bounds | undefined;
   /** Creates the node's end of the gateway stream, if any. */
@@ -82,7 +87,8 @@ export interface MemberOptions extends WorldContext {
 export class Member {
   readonly name: string;
   readonly id: NodeId;
-  readonly address: Address;
+  /** It may change while the process is down. */
+  address: Address;
   readonly host: Host;
   readonly storage: MemberDisk;
   readonly #options: MemberOptions;
@@ -168,6 +174,10 @@ export class Member {
   }
 
   /** Undefined while the process is down or has not opened its disk yet. */
+  get node(): KvdNode | undefined {
+    return this.#node;
+  }
+
   status(): NodeStatus | undefined {
     return this.#node?.status();
   }
@@ -289,6 +299,7 @@ export class Member {
         linkAgeMsMax: LINK_AGE_MS_MAX,
         space: { reserveBytes: undefined, quotaBytes: undefined },
         ...(this.#options.keeping ?? { tail: LOG_TAIL, snapshotPeriod: SNAPSHOT_PERIOD }),
+        ...this.#options.nodeOptions,
       },
       {
         storage,
@@ -311,6 +322,7 @@ export class Member {
           this.#options.onLog?.(event, fields);
           if (level === "error") throw new Violation("no error is logged", `${this.name}: ${event}`);
         },
+        ...(this.#options.lookup && { lookup: this.#options.lookup }),
         keys: this.#options.keys,
         bounds: this.#options.bounds,
         gatewayStream: this.#options.openGateway?.(host),

@@ -27,7 +27,7 @@ const params = { "*": "job" };
 type Acquire = (leaseId: number) => Promise<{ key: string; release: () => Promise<unknown> }>;
 
 async function setUp(t: Test, seed: number) {
-  const cluster = new KeyedCluster({}, { isPlain: true });
+  const cluster = new KeyedCluster({}, { isPlain: true, seed });
   const client = cluster.admin;
   t.teardown(() => client.close());
   await cluster.ended(client.advanceRevision(1));

@@ -51,7 +51,7 @@ export class RemoteTrial {
   readonly #random: SeededRandom;
   readonly #count: (event: string) => void;
   readonly #faults: Set<Fault>;
-  readonly #cluster = new KeyedCluster();
+  readonly #cluster: KeyedCluster;
   readonly #bucket = new Map<string, Uint8Array>();
   readonly #oracle = new CopyOracle();
   /** Each job, and the state at which its last local backup began. */
@@ -59,13 +59,16 @@ export class RemoteTrial {
   /** The admin that writes and backs up. It is never revoked. */
   readonly #ops = newToken("ops");
   /** The admin of the node files. */
-  #admin = this.#cluster.adminToken;
-  #client = this.#connect(this.#ops);
+  #admin: Token;
+  #client: Client;
   #model = emptyModel();
   #clockErrorMs = 0;
   #hadWrongClock = false;
 
   constructor(seed: number, count: (event: string) => void) {
+    this.#cluster = new KeyedCluster({}, { seed });
+    this.#admin = this.#cluster.adminToken;
+    this.#client = this.#connect(this.#ops);
     this.#random = new SeededRandom(seed);
     this.#count = count;
     this.#faults = new Set([...FAULTS, ...(seed % 2 === 0 ? CLOCK_FAULTS : [])]);
@@ -199,9 +202,9 @@ export class RemoteTrial {
     await cluster.runFor(RETENTION.fullEveryMs);
     const saving = Promise.allSettled([job.save()]);
     await cluster.runFor(1_000, () => job.entries().some((name) => name.endsWith(".part")));
-    for (const index of cluster.nodes.keys()) cluster.kill(index);
+    for (const index of cluster.endpoints.keys()) cluster.kill(index);
     await cluster.runFor(10_000);
-    for (const index of cluster.nodes.keys()) cluster.start(index);
+    for (const index of cluster.endpoints.keys()) cluster.start(index);
     const [{ status }] = await cluster.ended(saving);
     if (status === "rejected") job.kill();
   }
