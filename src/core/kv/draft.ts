@@ -249,6 +249,7 @@ export class Draft {
       else changed.record = record;
       if (this.mustPause()) yield;
     }
+    assert(this.#revision - undoing.revision <= 1, "a request takes at most one revision");
     this.#revision = undoing.revision;
     this.#keyCount = undoing.keyCount;
     this.#events.length = undoing.eventCount;
@@ -347,6 +348,7 @@ export class Draft {
     const text = keyText(key);
     const changed = this.#changed.get(key, hash);
     const revision = this.#takeRevision();
+    assert(changed === undefined || changed.record !== undefined, "only a key that exists is deleted");
     this.#keyCount--;
     this.#noteUndo(key, changed);
     const replaced = this.#replacedExpiry(key, false);
@@ -426,6 +428,7 @@ export class Draft {
   }
 
   #addEvent(change: ChangeRecord, expiry?: Expiry, replacedExpiryMs?: number): void {
+    assert(change.revision >= (this.#events.at(-1)?.revision ?? 0), "I22: changes are in revision order");
     const { wallMs } = this;
     if (wallMs === 0) return void this.#events.push(change);
     const { key, revision, record, previousRevision, effectiveRevision } = change;

@@ -213,7 +213,8 @@ export class Expiries {
 
   /** Takes the first entry, which is a key, out of the queue until `resume`. */
   suspendFirst(): void {
-    const due = this.#due.first as TimedKey;
+    const due = this.#due.first;
+    assert(due?.kind === "key", "only a key moves with its shard");
     this.#due.delete(due);
     this.#suspended.add(due);
   }
@@ -231,6 +232,11 @@ export class Expiries {
   /** Returns the rows changed since the last call. */
   takeRows(): StateRow[] {
     if (this.#changedLeases.size + this.#changedKeys.size === 0) return [];
+    assert(
+      this.#due.size + this.#suspended.size === this.size - this.#leased.size,
+      "I25: each lease and each key with a TTL is due once",
+    );
+    assert(this.#keyBytes >= EXPIRY_BYTES * this.#keys.size, "each expiring key counts against the limit");
     return [...this.#take(this.#changedLeases), ...this.#take(this.#changedKeys)];
   }
 

@@ -345,6 +345,9 @@ export class Machine {
       outcomes.push(answerBytes > SLOT_BYTES_MAX ? withoutLargeAnswer(outcome) : outcome);
       if (mustPause()) yield;
     }
+    assert(draft.revision >= this.#revision, "I22: the revision never falls");
+    assert(draft.compacted >= this.#compacted, "I22: compacted history does not return");
+    assert(draft.lastLeaseId >= this.#lastLeaseId, "a lease id is assigned only once");
     this.#revision = draft.revision;
     this.#keyCount = draft.keyCount;
     this.#lastLeaseId = draft.lastLeaseId;
@@ -389,6 +392,8 @@ export class Machine {
       bindings: this.#bindingsOf(batch, batch.puts),
     });
     const outcomes = fast.run();
+    assert(outcomes.length === batch.puts.length, "I20: each command has an outcome");
+    assert(fast.addedKeys <= fast.revision - this.#revision, "I22: each put takes a revision");
     this.#revision = fast.revision;
     this.#keyCount += fast.addedKeys;
     return {
@@ -531,6 +536,7 @@ export class Machine {
     const end = { revision: this.#revision, wallMs: this.#wallMs, timeMs: Math.floor(this.#timeMs) };
     const isEarly = this.ownedShards.group !== ROOT_GROUP && hasRule(this.#clusterVersion, "early-side-logs");
     for (const row of this.#sideLog.closeSlot(unversioned, end, this.#compacted, isEarly)) rows.push(row);
+    assert(this.#compacted <= this.#revision, "I22: compaction never passes the current revision");
     const authors = this.#authors.encoded;
     const meta: MachineMeta = {
       revision: this.#revision,

@@ -1,4 +1,4 @@
-import { broken, present } from "../../base/assert.ts";
+import { assert, broken, present } from "../../base/assert.ts";
 import { compareBytes, copyBytes, equalBytes } from "../../base/bytes.ts";
 import type { ClusterVersion } from "../../base/cluster-version.ts";
 import { AUDIT_ENTRIES_DEFAULT } from "../../base/limits.ts";
@@ -108,6 +108,7 @@ export class AuditTrail {
   }
 
   #append(entry: AuditEntry): void {
+    assert(entry.id > this.#lastId, "the ids of audit entries rise");
     const lane = this.#lanes.get(laneOf(entry)) ?? [];
     lane.push(entry.id);
     this.#lanes.set(laneOf(entry), lane);

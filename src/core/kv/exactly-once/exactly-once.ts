@@ -157,6 +157,7 @@ export class ExactlyOnce {
   /** Records an executed command in the current slot's row. */
   record(slot: Slot, history: ClientHistory, executed: Executed): void {
     const { identity, timeMs } = executed;
+    assert(timeMs <= identity.deadlineMs, "I20: no request is executed after its deadline");
     const { latest } = history;
     const present = latest !== undefined && timeMs <= latest.clientKeepUntilMs ? latest : undefined;
     const keepUntilMs = identity.deadlineMs + RESULT_GRACE_MS;
