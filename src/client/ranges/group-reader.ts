@@ -2,7 +2,6 @@
 // every later request names it. A group refuses a revision from before its shards arrived, so a shard move can fail a list,
 // but never mixes it.
 
-import { keyAfter } from "../../core/base/bytes.ts";
 import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
 import type { KeyInterval } from "../../core/kv/key-record.ts";
@@ -16,6 +15,7 @@ import type { Caller } from "../calls/caller.ts";
 import type { Share } from "../calls/sections.ts";
 import type { RangeOptions, RequestOptions } from "../options.ts";
 import type { Answered, FreshAnswer } from "../replies.ts";
+import { nextKeyOf } from "./next-key.ts";
 
 const MOVED = "some of these keys moved to another group while they were being read; read them again";
 
@@ -88,14 +88,13 @@ export class GroupReader {
     const past = pin ? ({ revision: pin, since: 0, recordsOnly: true, pinned: true } as const) : this.#past;
     const reply = await this.#ask(share, { ...extent, ...past }, how, pin);
     const page = reply.body;
-    const { items, more, counted } = page;
+    const { items, counted } = page;
     const isChosen = this.#options.revision !== undefined;
     const revision = pin ?? (isChosen ? undefined : counted?.revision) ?? reply.revision;
     const answered = { ...answeredAs(reply, this.#options), revision };
     // Revision 0 is the empty store, which a request cannot name.
     if (pin === 0) return { items: [], count: 0, nextKey: undefined, answered };
-    const nextKey = more ? (page.nextKey ?? keyAfter(items.at(-1)?.key ?? share.start)) : undefined;
-    return { items, count: counted?.keys ?? 0, nextKey, answered };
+    return { items, count: counted?.keys ?? 0, nextKey: nextKeyOf(page), answered };
   }
 
   #ask({ start, end, ...routing }: Share, asked: Extent, how: RequestOptions, minRevision = 0) {

@@ -1,4 +1,4 @@
-import { compareBytes, keyAfter } from "../../core/base/bytes.ts";
+import { compareBytes } from "../../core/base/bytes.ts";
 import { hasCode } from "../../core/base/errors.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { pauseBeforeRetry } from "../../core/calls/pause.ts";
@@ -14,6 +14,7 @@ import { MOVED_RETRY_MS, sectionsOf, sharesOf } from "../calls/sections.ts";
 import type { RangeOptions, RequestOptions } from "../options.ts";
 import type { Answered, FreshAnswer, RangePage } from "../replies.ts";
 import { type Extent, GroupReader, type Part } from "./group-reader.ts";
+import { nextKeyOf } from "./next-key.ts";
 
 const PAGE_KEYS = 1_000;
 const PAGE_BYTES = 1024 * 1024;
@@ -60,8 +61,8 @@ export async function* rangePages(
   // A local variable of the generator would keep each page alive until the next has arrived.
   const read = async (part: RangeOptions): Promise<RangePage> => {
     const page = await rangePage(caller, part);
-    const last = page.more ? page.items.at(-1) : undefined;
-    rest = last && { ...whole, start: keyAfter(last.key), ...(page.pins && { pins: page.pins }) };
+    const start = nextKeyOf(page);
+    rest = start && { ...whole, start, ...(page.pins && { pins: page.pins }) };
     return page;
   };
   while (rest !== undefined) yield await read(rest);

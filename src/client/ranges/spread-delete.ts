@@ -1,4 +1,3 @@
-import { keyAfter } from "../../core/base/bytes.ts";
 import { hasCode, KvdError } from "../../core/base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../core/base/limits.ts";
 import { encodeShape } from "../../core/base/shape.ts";
@@ -12,8 +11,9 @@ import type { Caller } from "../calls/caller.ts";
 import type { Section, Share } from "../calls/sections.ts";
 import { MOVED_RETRY_MS, sectionsOf, sharesOf } from "../calls/sections.ts";
 import type { RequestOptions } from "../options.ts";
-import type { Answered, DeleteRangeReply } from "../replies.ts";
+import type { Answered, DeleteRangeReply, RangePage } from "../replies.ts";
 import type { Shards } from "../shards.ts";
+import { nextKeyOf } from "./next-key.ts";
 import { rangePage } from "./ranges.ts";
 
 /** A part of the range, which is not deleted if one of its keys was created at `from` or later. */
@@ -91,15 +91,16 @@ export class SpreadDelete {
   ): Promise<{ count: number; nextKey?: Uint8Array }> {
     const options = { ...this.#deadline.request, start, ...(end && { end }), keysOnly: true };
     // The pages need not show one state, and a shard move must not stop the delete.
-    for (let count = 0, from = start; ;) {
-      const page = await rangePage(this.#caller, { ...options, start: from });
+    let count = 0;
+    for (let from: Uint8Array | undefined = start; from !== undefined;) {
+      const page: RangePage = await rangePage(this.#caller, { ...options, start: from });
       this.#last = page;
       const next = page.items[limit - count];
       if (next !== undefined) return { count: limit, nextKey: next.key };
       count += page.items.length;
-      if (!page.more) return { count };
-      from = keyAfter(page.items.at(-1)?.key ?? from);
+      from = nextKeyOf(page);
     }
+    return { count };
   }
 
   async #delete(interval: KeyInterval, extent: SpreadExtent): Promise<void> {

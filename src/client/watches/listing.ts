@@ -1,4 +1,3 @@
-import { keyAfter } from "../../core/base/bytes.ts";
 import { compacted, hasCode, KvdError } from "../../core/base/errors.ts";
 import { ROOT_GROUP } from "../../core/base/ids.ts";
 import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
@@ -6,6 +5,7 @@ import { throughOutages } from "../../core/calls/outages.ts";
 import { groupOf } from "../../core/kv/shards/map.ts";
 import type { AnswerOf, RangeItem } from "../../core/wire/reply-messages.ts";
 import { mergeByKey } from "../ranges/merge-by-key.ts";
+import { nextKeyOf } from "../ranges/next-key.ts";
 import type { WatchPlan, WatchSource } from "./watch-poll.ts";
 import type { Lane } from "./watch-position.ts";
 
@@ -36,8 +36,7 @@ async function* listLane(source: WatchSource, lane: Lane, bytesMax: number, opti
       if (isFirst) options.onOutage?.(error);
     });
     const items = page.kind === "range" ? page.items : page.events;
-    const last = items.at(-1);
-    start = page.more ? (page.nextKey ?? (last && keyAfter(last.key))) : undefined;
+    start = nextKeyOf({ ...page, items });
     for (const { key, record } of items) if (record !== undefined) yield { key, record };
   }
 }
