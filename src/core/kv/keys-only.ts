@@ -1,6 +1,6 @@
 import { EMPTY_BYTES } from "../base/bytes.ts";
 import type { Expiries } from "./expiries.ts";
-import { knownHeads, type RecordLists } from "./history/known-keys.ts";
+import { isTombstone, knownHeads, type RecordLists } from "./history/known-keys.ts";
 import type { KeyHead, KeyRecord } from "./key-record.ts";
 import { keyText } from "./key-text.ts";
 import { wideIdOf } from "./lease-id.ts";
@@ -25,7 +25,7 @@ export function withoutValues(
     },
     *knownRecords(start, end) {
       for (const [key, known] of knownHeads(state, { start, end }))
-        yield [key, typeof known === "number" ? known : recordOf(key, known)];
+        yield [key, isTombstone(known) ? known : recordOf(key, known)];
     },
   };
 }

@@ -1,4 +1,5 @@
 import { compareBytes, concatBytes } from "../base/bytes.ts";
+import { isTombstone } from "./history/known-keys.ts";
 import type { MustPause } from "./pausable.ts";
 import type { KnownKeys } from "./state.ts";
 
@@ -29,7 +30,7 @@ export function* scan<Content extends object>(
         if (row.record !== undefined) yield [row.key, row.record];
         isChanged = order === 0;
       }
-      if (!isChanged && typeof content !== "number") yield [key, content];
+      if (!isChanged && !isTombstone(content)) yield [key, content];
       if (!mustPause()) continue;
       start = concatBytes([key, ZERO_BYTE]);
       break;

@@ -1,5 +1,5 @@
 import { equalBytes, prefixEnd } from "../../core/base/bytes.ts";
-import { fromBase64, keyLabel } from "./bytes-text.ts";
+import { keyLabel } from "./bytes-text.ts";
 import type {
   AuditRow,
   Author,
@@ -78,7 +78,7 @@ const STEP_ORDER = ["overwrite", "delete", "put", "leave"];
 
 export function bytesIn<Name extends string>(item: Octets<NoInfer<Name>>, name: Name): Uint8Array {
   const { [name]: text, [`${name}_b64`]: base64 } = item as Partial<Record<string, string>>;
-  return base64 === undefined ? new TextEncoder().encode(text ?? "") : fromBase64(base64);
+  return base64 === undefined ? new TextEncoder().encode(text ?? "") : Uint8Array.fromBase64(base64);
 }
 
 export function stampOf({ time, author }: Stamped): Stamp {

@@ -21,7 +21,7 @@ import {
   spaceOf,
   stampOf,
 } from "./answers.ts";
-import { contains, escaped, toBase64, unescaped } from "./bytes-text.ts";
+import { contains, escaped, unescaped } from "./bytes-text.ts";
 import { formatNumber } from "./format.ts";
 import { ALL_KEYS, below, demand, isBefore, type KeyRange, only, partsWithin } from "./key-ranges.ts";
 import type {
@@ -486,7 +486,7 @@ function pathOf(
 ): string {
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(parameters)) {
-    if (value instanceof Uint8Array) query.set(`${name}_b64`, toBase64(value));
+    if (value instanceof Uint8Array) query.set(`${name}_b64`, value.toBase64());
     else if (value instanceof Date) query.set(name, value.toISOString());
     else if (value !== undefined) query.set(name, `${value}`);
   }
@@ -522,16 +522,16 @@ function txnOf(write: Write): object {
 
 function guardedStep(write: Write): readonly [compare: object, step: object] {
   if (write.kind === "delete-folder") {
-    const range = { prefix_b64: toBase64(write.key) };
+    const range = { prefix_b64: write.key.toBase64() };
     return [
       { ...range, is: "<", revision: write.revision + 1 },
       { ...range, op: "delete-range" },
     ];
   }
-  const key = { key_b64: toBase64(write.key) };
+  const key = { key_b64: write.key.toBase64() };
   const condition = write.seen === undefined ? { exists: false } : { revision: write.seen.revision };
   const stored = write.kind === "put" && {
-    value_b64: toBase64(write.value),
+    value_b64: write.value.toBase64(),
     ...(write.ttl === "" ? { keep_ttl: true } : { ttl: write.ttl }),
   };
   return [

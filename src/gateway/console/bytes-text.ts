@@ -86,15 +86,6 @@ export function excerpt(bytes: Uint8Array, bytesMax: number): string {
   return valueText(bytes.subarray(0, end)).text.replace(/\s+/g, " ") + (bytes.length > end ? "…" : "");
 }
 
-export function toBase64(bytes: Uint8Array): string {
-  return btoa(spelled(bytes, LATIN1));
-}
-
-export function fromBase64(text: string): Uint8Array {
-  const latin1 = atob(text);
-  return new Uint8Array(latin1.length).map((_, index) => latin1.charCodeAt(index));
-}
-
 /** Undefined if the bytes are not UTF-8. */
 function utf8Of(bytes: Uint8Array): string | undefined {
   const text = decoder.decode(bytes);

@@ -28,7 +28,7 @@ export async function saveSnapshot(
 ): Promise<SavedSnapshot | undefined> {
   const { map, reference } = ledger;
   const since = reference.moment;
-  const kept = new KeptSnapshots(timers);
+  using kept = new KeptSnapshots(timers);
   const fetching = { client, timeoutMs: TIMEOUT_MS, job: QUIET_JOB, maxAgeMs: 0, needsQuorum: true };
   const fetch = async (id: GroupId): Promise<Part | undefined> => {
     const members = present
@@ -62,7 +62,5 @@ export async function saveSnapshot(
   } catch (error) {
     if (error instanceof SnapshotGoneError) return undefined;
     throw error;
-  } finally {
-    kept.close();
   }
 }

@@ -20,7 +20,7 @@ import { clearOperation } from "../../core/calls/clear.ts";
 import type { AccessChange } from "../../core/kv/access/access-change.ts";
 import { prefixGrant } from "../../core/kv/access/grants.ts";
 import { ACCESSES } from "../../core/kv/access/key-access.ts";
-import { ROLES, ROLES_BEFORE_0_4 } from "../../core/kv/access/principal.ts";
+import { ROLES } from "../../core/kv/access/principal.ts";
 import { parseDecimal } from "../../core/kv/arguments/decimal.ts";
 import type { Operation, Result } from "../../core/kv/command.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
@@ -194,7 +194,11 @@ export class ChangeDraw {
     const verifier = random.bytes(VERIFIER_BYTES);
     switch (random.below(3)) {
       case 0: {
-        const how = { role: random.pick(ROLES_BEFORE_0_4), prefix: bytesOf(this.#hot.prefix), verifier };
+        const how = {
+          role: random.pick(["admin", "read-write", "read-only"] as const),
+          prefix: bytesOf(this.#hot.prefix),
+          verifier,
+        };
         return {
           operation: { kind: "principal-create", id, ...how },
           ask: (client, options) => client.createPrincipal(id, { ...how, ...options }),

@@ -5,7 +5,8 @@ import { isDeepStrictEqual } from "node:util";
 import { Client } from "../../../client/client.ts";
 import type { Live, StateReader } from "../../../client/live/live.ts";
 import { hasCode, KvdError } from "../../../core/base/errors.ts";
-import { pause, SystemTimers } from "../../../system/io/system-timers.ts";
+import { pauseBeforeRetry } from "../../../core/calls/pause.ts";
+import { SystemTimers } from "../../../system/io/system-timers.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { print, warn } from "../../shared/program/output.ts";
 import { timeLimitOf, timeoutOf } from "../../shared/session/session.ts";
@@ -79,7 +80,7 @@ export class Follower<Value> implements Disposable {
         if (told !== problem) warn(run, `${error.message}; still trying`);
         told = problem;
       }
-      await sleep(START_RETRY_MS, signal);
+      await pauseBeforeRetry(new SystemTimers(), START_RETRY_MS, signal);
     }
     return undefined;
   }
@@ -106,7 +107,7 @@ export class Follower<Value> implements Disposable {
     warn(this.#run, `${failure}; trying again in ${this.#retryMs / 1000} s, or at the next change`);
     const delayMs = this.#retryMs;
     this.#retryMs = Math.min(2 * delayMs, RETRY_MS_MAX);
-    await sleep(delayMs, outdated);
+    await pauseBeforeRetry(new SystemTimers(), delayMs, outdated);
   }
 
   /** Makes the next failure count as the first. */
@@ -142,9 +143,4 @@ export class Follower<Value> implements Disposable {
     if (isCurrent && !this.#wasCurrent) print(this.#run, { note: "kvcli: the state is current again\n" });
     this.#wasCurrent = isCurrent;
   }
-}
-
-/** Resolves after the delay, or once the signal has fired. */
-export function sleep(delayMs: number, signal: AbortSignal): Promise<void> {
-  return pause(delayMs, signal).catch(() => undefined);
 }

@@ -8,6 +8,7 @@ import { nameOf, treeOf } from "../../../client/live/tree-keys.ts";
 import type { Item } from "../../../client/watches/states.ts";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { utf8Text } from "../../../core/base/text/utf8.ts";
+import { pauseBeforeRetry } from "../../../core/calls/pause.ts";
 import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { jsonBytes } from "../../../system/text/key-text.ts";
 import type { Run } from "../../shared/program/command.ts";
@@ -26,7 +27,7 @@ import { QUIET_TIMES_MAX } from "../data/bursts.ts";
 import { changeFields, changeResult, changeWords } from "../data/change-lines.ts";
 import { jsonRecord } from "../data/record-text.ts";
 import { modeOf, writeWatched } from "../data/watched-file.ts";
-import { type Followed, Follower, sleep } from "./follower.ts";
+import { type Followed, Follower } from "./follower.ts";
 
 const EMPTY_OBJECT = "{}\n";
 
@@ -93,7 +94,7 @@ async function untilQuiet(follower: Follower<Pending>, quietMs: number): Promise
   const endMs = performance.now() + QUIET_TIMES_MAX * quietMs;
   for (let isQuiet = false; !isQuiet && !follower.hasEnded && performance.now() < endMs;) {
     const { outdated } = follower;
-    await sleep(Math.min(quietMs, endMs - performance.now()), outdated);
+    await pauseBeforeRetry(new SystemTimers(), Math.min(quietMs, endMs - performance.now()), outdated);
     isQuiet = !outdated.aborted;
   }
 }

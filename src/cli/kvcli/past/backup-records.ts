@@ -28,6 +28,7 @@ export async function withBackupRecords<Result>(
       interval: watchedInterval(keys),
     }),
   );
+  await using _ = state;
   const pointInTime = new Date(restorePointMsOf(plan));
   const isForeign = await isOtherCluster(client, await client.revisions(keys), plan);
   const whose = isForeign ? "the backup is from another cluster, and" : "the backup";
@@ -37,9 +38,5 @@ export async function withBackupRecords<Result>(
   async function* records(): ReturnType<RecordSource> {
     for (const item of state.keys()) yield isForeign ? withoutCountedLease(item) : item;
   }
-  try {
-    return await use(records, pointInTime);
-  } finally {
-    await state.close();
-  }
+  return await use(records, pointInTime);
 }

@@ -11,7 +11,6 @@ export type Role = "admin" | "read-write" | "read-only" | "backup" | "none";
 
 /** The order is part of the data format: append only. */
 export const ROLES: readonly Role[] = ["admin", "read-write", "read-only", "backup", "none"];
-export const ROLES_BEFORE_0_4 = ROLES.slice(0, 3);
 
 /** etcd's name for the admin role and for the user that must have it. */
 export const ROOT = "root";

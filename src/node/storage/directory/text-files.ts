@@ -1,13 +1,4 @@
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { SECRETS_FILE } from "../format/schema.ts";
 import { DirectoryLock } from "./directory-lock.ts";
@@ -60,13 +51,7 @@ export function unfinished(name: string): string {
 export function replaceFile(directory: string, name: string, text: string): void {
   const fresh = join(directory, unfinished(name));
   rmSync(fresh, { force: true });
-  const file = openSync(fresh, "wx", 0o600);
-  try {
-    writeFileSync(file, text);
-    fsyncSync(file);
-  } finally {
-    closeSync(file);
-  }
+  writeFileSync(fresh, text, { flag: "wx", mode: 0o600, flush: true });
   renameSync(fresh, join(directory, name));
   SYSTEM_FILES.sync(directory);
 }

@@ -51,13 +51,9 @@ export function withRemoteDisk<Result>(
   beside?: string,
 ): Promise<Result> {
   return withScratch(beside, async (cache) => {
-    const disk = new RemoteDisk(listed, cache);
-    try {
-      await disk.open();
-      return await use(disk);
-    } finally {
-      await disk.close();
-    }
+    await using disk = new RemoteDisk(listed, cache);
+    await disk.open();
+    return await use(disk);
   });
 }
 
@@ -108,7 +104,7 @@ class RemoteDisk implements ReadableDisk {
     if (cause !== undefined && this.list(this.#remote.name).length === 0) throw cause;
   }
 
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     this.#closing.abort();
     await Promise.allSettled(new Set(this.#downloads.values()));
   }

@@ -47,12 +47,8 @@ async function reducedIn(before: Principals, plan: RestorePlan, replaying: Repla
 async function latestPrincipals({ newest }: RestorePlan, replaying: Replaying): Promise<Principals> {
   const job = { ...replaying.job, onNote: () => undefined };
   const plan = await planRestore(replaying.directory, { atMs: undefined, generation: newest.folder }, job);
-  const latest = await ReplayedState.of(plan, { ...replaying, job, interval: NO_KEYS });
-  try {
-    return latest.principals();
-  } finally {
-    await latest.close();
-  }
+  await using latest = await ReplayedState.of(plan, { ...replaying, job, interval: NO_KEYS });
+  return latest.principals();
 }
 
 function grantsOf(principals: Principals, id: string): readonly Grant[] {

@@ -47,7 +47,7 @@ export class KeptSnapshots {
     this.#snapshots.delete(group);
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     this.#renewal.cancel();
     for (const group of this.#snapshots.keys()) this.release(group);
   }

@@ -29,7 +29,7 @@ type Whole = Saved & SnapshotStream;
 export async function saveWhole(sink: Sink, beside: string | undefined, fetching: Fetching): Promise<Saved> {
   const { job, timers = new SystemTimers() } = fetching;
   for (let attempt = 1; ; attempt++) {
-    const kept = new KeptSnapshots(timers);
+    using kept = new KeptSnapshots(timers);
     let whole: Whole | undefined;
     try {
       whole = await wholeSnapshot(kept, beside, fetching);
@@ -39,8 +39,6 @@ export async function saveWhole(sink: Sink, beside: string | undefined, fetching
       // Data already written to a sink cannot be retracted.
       if (!(error instanceof SnapshotGoneError) || whole !== undefined || attempt === ATTEMPTS_MAX)
         throw error;
-    } finally {
-      kept.close();
     }
   }
 }

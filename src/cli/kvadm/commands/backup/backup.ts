@@ -217,14 +217,11 @@ async function restore(run: Run): Promise<Result> {
         comparesPermissions: true,
         job,
       });
-      try {
-        const withoutRevoked = run.args.flag("without-revoked");
-        const snapshot = await state.snapshot(plan, { withoutRevoked, reduced });
-        const manifest = await snapshot.writeTo(await WholeFile.create(file, mayReplace));
-        return { ...snapshot, manifest, at: new Date(restorePointMsOf(plan)).toISOString() };
-      } finally {
-        await state.close();
-      }
+      await using _ = state;
+      const withoutRevoked = run.args.flag("without-revoked");
+      const snapshot = await state.snapshot(plan, { withoutRevoked, reduced });
+      const manifest = await snapshot.writeTo(await WholeFile.create(file, mayReplace));
+      return { ...snapshot, manifest, at: new Date(restorePointMsOf(plan)).toISOString() };
     },
   );
   const keys = manifest.machine.keyCount;
