@@ -28,7 +28,7 @@ export function parsePlan(argv: readonly string[]): ClusterPlan | AttachPlan {
   const options = commandLine(
     "",
     "Throughput, latency and cost of kvd, for every combination of the listed values.\n" +
-      "`npm run bench -- list` names the other benches, such as door, recovery and size.",
+      "`npm run bench -- list` names the other benches, such as etcd-api, recovery and size.",
     argv,
   )
     .options({ ...LOAD_OPTIONS, ...SCHEDULE_OPTIONS })

@@ -71,7 +71,7 @@ interface Round extends Result {
 
 await runCommand(async () => {
   const options = commandLine(
-    "door",
+    "etcd-api",
     "kvd beside etcd on the loads of etcd's users: three servers each, with TLS.",
   )
     .options(NETWORK_OPTIONS)

@@ -9,7 +9,7 @@ import { Report } from "../report/report.ts";
 import { textOf } from "../report/table.ts";
 import { ETCD } from "../systems/etcd.ts";
 
-const SYSTEMS = ["library", "door", "etcd"] as const;
+const SYSTEMS = ["library", "etcd-api", "etcd"] as const;
 const ROWS = SECTIONS.flatMap(({ cases }) => cases.map(({ name }) => name));
 const MTU = 1500;
 const SECONDS_MAX = 3600;
@@ -54,7 +54,7 @@ async function rowsOf(wanted: Case, relay: Relay, plan: ReturnType<typeof planOf
     // A cluster remembers its paths and its leaders, so each case gets a new one.
     const { cluster } = await (system === "etcd"
       ? etcdContender()
-      : kvdContender({ hasListener: system === "door" }));
+      : kvdContender({ hasListener: system === "etcd-api" }));
     for (const { row, times } of windows) {
       const result = await measure(cluster, relay, wanted, times);
       row.results[system] = result;
@@ -86,7 +86,7 @@ function planOf() {
       describe: "seconds from a machine's fault to the window",
     })
     .option("seconds", { type: "number", default: 5, describe: "the length of a window" })
-    .example("$0 --only healthy,leader-far --systems door,etcd", "what a distant leader costs")
+    .example("$0 --only healthy,leader-far --systems etcd-api,etcd", "what a distant leader costs")
     .example("$0 --only bulk --seconds 20", "the rates on a long, lossy path")
     .parseSync();
   return {

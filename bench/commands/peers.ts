@@ -89,7 +89,7 @@ await runCommand(async () => {
       default: "8",
       describe: "without --clients or --connections: the numbers that each peer tries; its best counts",
     })
-    .option("door", {
+    .option("etcd-api", {
       type: "boolean",
       default: false,
       describe: "also measure kvd through its etcd API, with TLS",
@@ -137,8 +137,8 @@ await runCommand(async () => {
     throw new PlanError("--skeleton runs only on loopback, without --mtu");
   await enterNetwork(mtuOf(options));
   const peers = installed(choices("peers", options.peers, PEER_NAMES));
-  if (options.door && !peers.includes(ETCD))
-    throw new PlanError("--door needs etcd among the peers, for its client");
+  if (options["etcd-api"] && !peers.includes(ETCD))
+    throw new PlanError("--etcd-api needs etcd among the peers, for its client");
   const versions = await Promise.all(peers.map(async (peer) => `${peer.name} ${await peer.prepare()}`));
   const report = new Report(`kvd (encrypted) beside ${versions.join(" and ")} (plain)`, options);
   const starts = [() => startKvd(), ...peers.map((peer) => () => peer.start())];
@@ -147,7 +147,7 @@ await runCommand(async () => {
     const floor = await measureFloor();
     const clusters: Cluster[] = [];
     for (const start of starts) clusters.push(await start());
-    if (options.door) clusters.push(await startEtcdApi(await prepareKvd({ name: ETCD_API })));
+    if (options["etcd-api"]) clusters.push(await startEtcdApi(await prepareKvd({ name: ETCD_API })));
     if (options.skeleton) clusters.push(await startSkeleton());
     if (diskWrites !== undefined) for (const cluster of clusters) await limitDisks(cluster, diskWrites);
     const comparisons: Comparison[] = [];
@@ -166,7 +166,7 @@ await runCommand(async () => {
       for (const cluster of leased) await cluster.remove();
     }
     for (const cluster of clusters) await cluster.remove();
-    report.add(rateTable(comparisons, options.door));
+    report.add(rateTable(comparisons, options["etcd-api"]));
     report.add(ratioTable("kvd", comparisons, loads));
     if (options.skeleton) report.add(ratioTable(SKELETON, comparisons, loads));
     if (options.lease) report.add(ratioTable(LEASED, comparisons, loads));
@@ -245,12 +245,12 @@ function rateTable(comparisons: readonly Comparison[], hasListener: boolean) {
       ...{ op, valueBytes, connections, outstanding },
       ...{
         kvd: rateOf("kvd"),
-        door: rateOf(ETCD_API),
+        etcdApi: rateOf(ETCD_API),
         etcd: rateOf(ETCD.name),
         zookeeper: rateOf(ZOOKEEPER.name),
       },
       ratio: ratiosIn(comparison, "kvd")?.opsPerSecond,
-      doorRatio: ratiosIn(comparison, ETCD_API, [ETCD.name])?.opsPerSecond,
+      etcdApiRatio: ratiosIn(comparison, ETCD_API, [ETCD.name])?.opsPerSecond,
     };
   });
   return {
@@ -260,11 +260,11 @@ function rateTable(comparisons: readonly Comparison[], hasListener: boolean) {
       op: "op",
       ...LOAD_COLUMNS,
       kvd: "kvd",
-      ...(hasListener && { door: ETCD_API }),
+      ...(hasListener && { etcdApi: ETCD_API }),
       etcd: "etcd",
       zookeeper: "ZooKeeper",
       ratio: "kvd to the best peer",
-      ...(hasListener && { doorRatio: "etcd API to etcd" }),
+      ...(hasListener && { etcdApiRatio: "etcd API to etcd" }),
     },
     rows: rows.toSorted(
       (left, right) => right.op.localeCompare(left.op) || left.valueBytes - right.valueBytes,

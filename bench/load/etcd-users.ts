@@ -1,6 +1,6 @@
 import { DEFAULT_LOAD, type Load, type LoadResult } from "./load.ts";
 
-/** A load of the bench `door`. Here each watcher has a connection of its own, and watches all keys. */
+/** A load of the bench `etcd-api`. Here each watcher has a connection of its own, and watches all keys. */
 export interface UsersLoad {
   readonly name: string;
   readonly title: string;

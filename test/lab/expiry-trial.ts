@@ -37,7 +37,7 @@ export class ExpiryTrial {
     for (const { storage, groups } of members) {
       storage.pace = [COMMIT_MS, COMMIT_MS];
       // Leaders treat leases differently in a cluster with etcd listeners.
-      present(groups[0], "the member runs").context.disks.etcdUrlOf = () => "door";
+      present(groups[0], "the member runs").context.disks.etcdUrlOf = () => "etcd";
     }
     const client = this.#cluster.client(FIRST_ADMIN, members);
     const firstEndMs = host.nowMs() + PHASES.granting;

@@ -27,7 +27,7 @@ const RETIRED = new RegExp(
   "gi",
 );
 /** Code spans, link targets, anchors, quoted values and released command names. */
-const NAMES = /`[^`\n]+`|\]\([^)]*\)|<a id="[^"]*">|"\w+"|\bmove rehearse\b|\bbench -- door\b/g;
+const NAMES = /`[^`\n]+`|\]\([^)]*\)|<a id="[^"]*">|"\w+"|\bmove rehearse\b/g;
 /** Fixed strings: a standard man page heading, a replicated audit entry, and a reason that recordings store. */
 const FIXED = /\.SH EXIT STATUS|authentication at the etcd doors|no quorum answered within the time-out/g;
 /** The strings in these files are the names of the simulator's scenarios and invariants. */
@@ -48,7 +48,7 @@ const CODE_TERMS: readonly (readonly [term: RegExp, paths: RegExp])[] = [
   [/\bmoves?\b/, /migrat/],
 ];
 /** Properties of JSON output, stored records, messages and the library. So are all names in snake case. */
-const RELEASED_PROPERTIES = /^(?:door(?:Url|Ratio)?|figures|folders?|founde[dr]|shrink|[sS]hrinking)$/;
+const RELEASED_PROPERTIES = /^(?:door|figures|folders?|founde[dr]|shrink|[sS]hrinking)$/;
 /** A type of the library, and members of the Paxos classes, which recordings store. */
 const RELEASED_NAMES = /^(?:ShrinkOptions|_?(?:is|on|conclude)Found(?:ed|ing)|[a-z]+_[a-z_]+)$/;
 
@@ -121,7 +121,7 @@ t.test("the scan of code allows released names and other meanings", async (t) =>
   for (const [path, text, count] of [
     ["src/a.ts", "class OldFolders { #doorPort = FRONT_CALLS_MAX; shrinkLog() {} }", 4],
     ["src/a.ts", "const { folder } = record;", 1],
-    ["src/a.ts", "const { folder: generation, folder_bytes } = configure(status.doorUrl);", 0],
+    ["src/a.ts", "const { folder: generation, folder_bytes } = configure(status.door);", 0],
     ["src/figures.ts", "", 1],
     ["test/a.ts", 't.test("a door opens"); t.test("--folder in front of a path");', 1],
     ["src/tools/backup/run/a.ts", "nextRound(Math.round(1));", 1],

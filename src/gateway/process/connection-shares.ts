@@ -6,7 +6,7 @@ type Ports = Pick<GatewayProcessSetup, "etcd" | "http">;
 function limitsOf({ etcd, http }: Ports) {
   return {
     /** A Kubernetes API server opens about 200. */
-    door: etcd?.tls ? 3800 : 8192,
+    etcd: etcd?.tls ? 3800 : 8192,
     /** `etcd.metrics_listen` serves only scrapers and probes. */
     metrics: 256,
     http: http?.tls ? 4500 : 16_384,
@@ -33,20 +33,20 @@ export function connectionShares(
   };
   return {
     metrics: etcd?.metricsListen === undefined ? 0 : take("metrics", 1 / 16),
-    door: etcd === undefined ? 0 : take("door", http === undefined ? 1 : 7 / 8),
+    etcd: etcd === undefined ? 0 : take("etcd", http === undefined ? 1 : 7 / 8),
     http: http === undefined ? 0 : take("http", 1),
   };
 }
 
 /** The alarm for a port that refuses connections. */
 export function surplusText(
-  port: "door" | "http",
+  port: "etcd" | "http",
   shares: ConnectionShares,
   ports: Ports,
   hasMemory: boolean,
 ): string {
-  const what = port === "door" ? "the etcd listener" : "the HTTP interface";
-  const displaces = port === "door" ? " (unauthenticated connections are closed first)" : "";
+  const what = port === "etcd" ? "the etcd listener" : "the HTTP interface";
+  const displaces = port === "etcd" ? " (unauthenticated connections are closed first)" : "";
   if (!hasMemory)
     return `${what} refuses new connections: the gateway's memory for clients is full; spread them over more nodes${displaces}`;
   const limit =

@@ -143,7 +143,7 @@ async function open(setup: GatewayProcessSetup): Promise<void> {
   Buffer.poolSize = 8 * 1024;
 }
 
-function surplusAlarm(textOf: (port: "door" | "http") => string): GatewayContext["onSurplus"] {
+function surplusAlarm(textOf: (port: "etcd" | "http") => string): GatewayContext["onSurplus"] {
   const ends = new Map<string, Timer>();
   return (port) => {
     alarms.set(port, { kind: "at_limit", text: textOf(port) });

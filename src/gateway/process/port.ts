@@ -23,7 +23,7 @@ export interface GatewayContext {
   readonly intake: Intake;
   readonly shares: ConnectionShares;
   /** Call for each connection rejected because the port is at its limit. */
-  readonly onSurplus: (port: "door" | "http") => void;
+  readonly onSurplus: (port: "etcd" | "http") => void;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;

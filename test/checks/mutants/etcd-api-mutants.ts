@@ -56,7 +56,7 @@ export const ETCD_API_MUTANTS: readonly Mutant[] = [
       ),
   },
   {
-    name: "door-skips-past",
+    name: "etcd-skips-past",
     breaks: "a watch that starts in the past gets only new changes",
     ...STREAM,
     apply() {
@@ -67,7 +67,7 @@ export const ETCD_API_MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    name: "door-repeats-event",
+    name: "etcd-repeats-event",
     breaks: "a batch of events begins one revision too early",
     ...STREAM,
     apply() {
@@ -93,7 +93,7 @@ export const ETCD_API_MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    name: "door-leaks-event",
+    name: "etcd-leaks-event",
     breaks: "a watch gets the changes of all keys of the shared feed",
     ...STREAM,
     apply() {
@@ -102,7 +102,7 @@ export const ETCD_API_MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    name: "door-watch-without-right",
+    name: "etcd-watch-without-right",
     breaks: "a watch is created although its caller may not read its keys",
     ...STREAM,
     apply() {
@@ -110,7 +110,7 @@ export const ETCD_API_MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    name: "door-watch-below-floor",
+    name: "etcd-watch-below-floor",
     breaks: "a watch starts below the revision that a client has compacted",
     ...STREAM,
     apply() {
@@ -121,31 +121,31 @@ export const ETCD_API_MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    name: "door-progress-before-events",
+    name: "etcd-progress-before-events",
     breaks: "a progress response names a revision whose events are still to come",
     ...STREAM,
     apply: () => override(Feeds.prototype, "reach", () => () => true),
   },
   {
-    name: "door-watch-ends-in-outage",
+    name: "etcd-watch-ends-in-outage",
     breaks: "a stream of watches ends when the store cannot answer for a while",
     ...STREAM,
     apply: () => override(outages, "throughOutages", () => (read) => read()),
   },
   {
-    name: "door-of-frozen-node-serves",
+    name: "etcd-of-frozen-node-serves",
     breaks: "an etcd listener keeps its streams although its node does not answer",
     ...SERVER,
     apply: () => overrideGetter(LocalNode.prototype, "isSilent", () => false),
   },
   {
-    name: "door-starts-with-no-leader",
+    name: "etcd-starts-with-no-leader",
     breaks: "a node that waits for its first leader makes clients give up their watches",
     ...SERVER,
     apply: () => overrideGetter(LocalNode.prototype, "hasHadLeader", () => true),
   },
   {
-    name: "door-history-ages",
+    name: "etcd-history-ages",
     breaks: "age discards the revision at which a quiet watch would resume",
     invariants: [],
     detectors: [testFile("node/runtime/history/retention")],
@@ -156,7 +156,7 @@ export const ETCD_API_MUTANTS: readonly Mutant[] = [
       })),
   },
   {
-    name: "door-revision-stays-compacted",
+    name: "etcd-revision-stays-compacted",
     breaks: "the current revision cannot be watched once all history is discarded",
     ...UPKEEP,
     apply() {
@@ -167,7 +167,7 @@ export const ETCD_API_MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    name: "door-leases-not-restarted",
+    name: "etcd-leases-not-restarted",
     breaks: "a new leader leaves a lease only the rest of its time",
     ...UPKEEP,
     apply: () => override(EtcdUpkeep.prototype, "onLeading", () => () => undefined),

@@ -7,7 +7,7 @@ import type { TortureSummary } from "./torture.ts";
 import { Torture } from "./torture.ts";
 
 const USAGE = `npm run check -- torture [--rounds N] [--seed S] [-n 3|5] [--clients C] [--store-clients S] [--keep]
-                         [--door-clients D] [--shards] [--relay] [--history FILE]
+                         [--etcd-clients D] [--shards] [--relay] [--history FILE]
 
 Kills and pauses nodes of a real cluster under load, round after round, and checks every answer that the
 clients got: no acknowledged write lost, no read older than an acknowledged write, nothing executed twice,
@@ -67,7 +67,7 @@ const options = {
   nodes: { ...numeric(3, "3 or 5", (nodes) => nodes === 3 || nodes === 5), short: "n" },
   clients: whole(16),
   "store-clients": whole(9),
-  "door-clients": whole(6, 0),
+  "etcd-clients": whole(6, 0),
   keep: FLAG,
   shards: FLAG,
   relay: FLAG,
@@ -85,7 +85,7 @@ await runCheck({ usage: USAGE, options }, (settings) => {
     shards: isSharded,
     history,
   } = settings;
-  const etcdClients = isSharded || plain ? 0 : settings["door-clients"];
+  const etcdClients = isSharded || plain ? 0 : settings["etcd-clients"];
   return onPackagedCluster({ name: "torture", nodes, keep, plain }, async (cluster, directory) => {
     console.log(`seed ${seed}, ${nodes} nodes in ${directory}, ${clients} clients`);
     const random = new SeededRandom(seed);

@@ -8,10 +8,10 @@ const etcd = { listen, metricsListen: listen } as GatewayProcessSetup["etcd"];
 const http = { listen } as GatewayProcessSetup["http"];
 
 t.test("the ports share the descriptors, and the etcd listener gets most of them", async (t) => {
-  t.strictSame(connectionShares({ etcd, http }, 65_536), { metrics: 256, door: 8192, http: 16_384 });
-  t.strictSame(connectionShares({ etcd, http }, 1024), { metrics: 58, door: 761, http: 109 });
-  t.strictSame(connectionShares({ etcd: undefined, http }, 1024), { metrics: 0, door: 0, http: 928 });
-  t.strictSame(connectionShares({ etcd, http }, 64), { metrics: 4, door: 4, http: 4 });
+  t.strictSame(connectionShares({ etcd, http }, 65_536), { metrics: 256, etcd: 8192, http: 16_384 });
+  t.strictSame(connectionShares({ etcd, http }, 1024), { metrics: 58, etcd: 761, http: 109 });
+  t.strictSame(connectionShares({ etcd: undefined, http }, 1024), { metrics: 0, etcd: 0, http: 928 });
+  t.strictSame(connectionShares({ etcd, http }, 64), { metrics: 4, etcd: 4, http: 4 });
 });
 
 t.test("the connections of one port leave a quarter of the memory", async (t) => {
@@ -19,6 +19,6 @@ t.test("the connections of one port leave a quarter of the memory", async (t) =>
     const shares = connectionShares({ etcd: { tls }, http: { tls } } as never);
     const tlsBytes = tls ? CLIENT_BYTES.tls : 0;
     t.ok(shares.http * (CLIENT_BYTES.httpConnection + tlsBytes) <= 0.75 * SHARED_BYTES_MAX);
-    t.ok(shares.door * (CLIENT_BYTES.etcdConnection + tlsBytes) <= 0.75 * SHARED_BYTES_MAX);
+    t.ok(shares.etcd * (CLIENT_BYTES.etcdConnection + tlsBytes) <= 0.75 * SHARED_BYTES_MAX);
   }
 });

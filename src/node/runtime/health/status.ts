@@ -141,7 +141,7 @@ export class Status {
   /** The status with all metrics except the directory size. */
   measured(group: Group): NodeStatus & { readonly measures: NodeMeasures } {
     const { bootstrapper, options, load, listeners, space, storage } = this.#context;
-    const { doorUrl: etcdUrl } = options;
+    const { etcdUrl } = options;
     const groups = this.#groups;
     const { watermark, bytes } = storage.snapshots(ROOT_GROUP).latest ?? { watermark: 0, bytes: 0 };
     const measures = this.#context.measures.report([
@@ -163,7 +163,7 @@ export class Status {
       measures: { ...measures, figures: metrics },
       leading: this.#leading(group),
       ...(listeners && { listeners: listeners() }),
-      ...(etcdUrl !== undefined && { doorUrl: etcdUrl }),
+      ...(etcdUrl !== undefined && { etcdUrl }),
     };
     return groups.map.groups.length === 0 ? status : { ...status, groups: groups.statuses };
   }

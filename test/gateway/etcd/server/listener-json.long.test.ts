@@ -54,7 +54,7 @@ t.test("pipelined JSON calls end with their connection", async (t) => {
   const { address, world, isIdle } = await openEtcdApi(t);
   const socket = connectTcp(address).on("error", () => {});
   for (const path of ["watch", "kv/put", "watch"])
-    socket.write(`POST /v3/${path} HTTP/1.1\r\nHost: door\r\nContent-Length: 2\r\n\r\n{}`);
+    socket.write(`POST /v3/${path} HTTP/1.1\r\nHost: etcd\r\nContent-Length: 2\r\n\r\n{}`);
   await until("three calls", async () => world.calls.length === 3);
   socket.destroy();
   await isIdle();

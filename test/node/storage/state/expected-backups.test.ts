@@ -1,5 +1,5 @@
-import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
 import t from "tap";
+import { CLUSTER_LATEST } from "../../../../src/core/base/cluster-version.ts";
 import { ROOT_GROUP } from "../../../../src/core/base/ids.ts";
 import { backupsRow } from "../../../../src/core/kv/side-log.ts";
 import { stateOperation } from "../../../../src/node/storage/format/state-operation.ts";
@@ -14,7 +14,10 @@ function rowOf(principalsByName: Record<string, string>) {
     principal,
     untilMs: 5,
   }));
-  return { ...stateOperation(crypto, ROOT_GROUP, backupsRow(CLUSTER_LATEST, watched, 5)), table: "side" } as const;
+  return {
+    ...stateOperation(crypto, ROOT_GROUP, backupsRow(CLUSTER_LATEST, watched, 5)),
+    table: "side",
+  } as const;
 }
 
 t.test("a restored cluster expects neither a retired backup nor that of a removed member", async (t) => {
