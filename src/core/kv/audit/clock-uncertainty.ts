@@ -2,7 +2,6 @@
 // state is therefore unknown for some periods. The leader records these periods in the audit trail, which is visible to
 // operators and replicated to every node and backup.
 import { type GroupId, ROOT_GROUP } from "../../base/ids.ts";
-import type { AuditNote } from "./entry.ts";
 
 /** An open wall-clock interval, in Unix milliseconds. */
 export interface TimeSpan {
@@ -32,14 +31,12 @@ export function clockText(group: GroupId, event: ClockEvent): string {
   return `${group === ROOT_GROUP ? "" : `group ${group}: `}the time of changes ${what}`;
 }
 
-/** Updates the clock uncertainty periods with a new entry. A stall is included only while it lasts. */
-export function withEntry(
+/** Updates the clock uncertainty periods with the event of a new entry. A stall is included only while it lasts. */
+export function withEvent(
   uncertainties: readonly ClockUncertainty[],
-  { fact }: AuditNote,
+  event: ClockEvent & { readonly group: GroupId },
   id: number,
 ): readonly ClockUncertainty[] {
-  if (fact?.kind !== "clock") return uncertainties;
-  const event = { ...fact.event, group: fact.group };
   const standing = standstillOf(uncertainties, event.group);
   if (event.kind === "stands")
     return standing

@@ -3,7 +3,7 @@ import { compareBytes, copyBytes, equalBytes } from "../../base/bytes.ts";
 import type { ClusterVersion } from "../../base/cluster-version.ts";
 import { AUDIT_ENTRIES_DEFAULT } from "../../base/limits.ts";
 import { decodeShape, encodeShape, type Shape, struct, WHOLE } from "../../base/shape.ts";
-import { type ClockUncertainty, withEntry } from "./clock-uncertainty.ts";
+import { type ClockUncertainty, withEvent } from "./clock-uncertainty.ts";
 import { AUDIT_ENTRY, type AuditEntry, type AuditNote, type Deletion, noteAt } from "./entry.ts";
 
 /** An audit trail entry or the retention setting. The body's layout is private to this file. */
@@ -114,7 +114,9 @@ export class AuditTrail {
     this.#lanes.set(laneOf(entry), lane);
     this.#entries.set(entry.id, entry);
     this.#lastId = entry.id;
-    this.#uncertainties = withEntry(this.#uncertainties, entry, entry.id);
+    const { fact, id } = entry;
+    if (fact?.kind === "clock")
+      this.#uncertainties = withEvent(this.#uncertainties, { ...fact.event, group: fact.group }, id);
   }
 
   #put(entry: AuditEntry): void {
