@@ -12,7 +12,6 @@ import {
 } from "../core/base/load-report.ts";
 import { decodeShape, type Shape } from "../core/base/shape.ts";
 import { AUDIT_KINDS, type AuditKind, type AuditEntry as StoredEntry } from "../core/kv/audit/entry.ts";
-import type { Fact } from "../core/kv/audit/facts.ts";
 import { AUDIT_ANSWER } from "../core/kv/audit/page.ts";
 import type { KeyInterval } from "../core/kv/key-record.ts";
 import { keyText, shownKey, textBytes } from "../core/kv/key-text.ts";
@@ -60,7 +59,7 @@ export interface AuditEntry {
   /** The number of older entries of this principal and kind that were dropped. Set only on the oldest remaining entry. */
   readonly droppedBefore: number;
   /** Internal: what the entry means to kvd's tools. */
-  readonly fact?: Fact;
+  readonly fact?: { readonly kind: string; readonly name?: string };
 }
 
 export interface AuditPage {
@@ -129,7 +128,10 @@ export async function auditPage(caller: Caller, options: AuditOptions): Promise<
 }
 
 export function sideLogPage(caller: Caller, from: number, options: RequestOptions): Promise<SidePage> {
-  return report(caller.ask(REPLICA, { kind: "side-log", question: { from } }, options), SIDE_PAGE);
+  return report(
+    caller.ask(REPLICA, { kind: "side-log", question: { from }, withFacts: true }, options),
+    SIDE_PAGE,
+  );
 }
 
 function entryOf({

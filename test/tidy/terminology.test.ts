@@ -48,7 +48,7 @@ const CODE_TERMS: readonly (readonly [term: RegExp, paths: RegExp])[] = [
   [/\bmoves?\b/, /migrat/],
 ];
 /** Properties of JSON output, stored records, messages and the library. So are all names in snake case. */
-const RELEASED_PROPERTIES = /^(?:door|figures|folders?|founde[dr]|shrink|[sS]hrinking)$/;
+const RELEASED_PROPERTIES = /^(?:door(?:Url)?|figures|folders?|founde[dr]|shrink|[sS]hrinking)$/;
 /** A type of the library, and members of the Paxos classes, which recordings store. */
 const RELEASED_NAMES = /^(?:ShrinkOptions|_?(?:is|on|conclude)Found(?:ed|ing)|[a-z]+_[a-z_]+)$/;
 

@@ -1,8 +1,9 @@
 import { unreachable } from "../base/assert.ts";
 import { copyBytes } from "../base/bytes.ts";
-import type { ClusterVersion } from "../base/cluster-version.ts";
+import { CLUSTER_0_13, type ClusterVersion } from "../base/cluster-version.ts";
 import { FieldReader, FieldWriter } from "../base/layout.ts";
 import { BYTES, encodeShape, listOf, optional, struct, TEXT, variants, WHOLE } from "../base/shape.ts";
+import { rowAt } from "./audit/entry.ts";
 import type { AuditRow } from "./audit/trail.ts";
 import { BackupHolds } from "./backup-holds.ts";
 import {
@@ -152,13 +153,13 @@ export class SideLog {
   }
 
   /** Entries starting at an id, or only the newest for 0. Empty if that entry is gone; otherwise at least two, if available. */
-  page(from: number): SidePage {
+  page(from: number, withFacts = true): SidePage {
     const first = from || this.#newest;
     const entries: SideEntry[] = [];
     for (let bytes = 0; bytes < PAGE_BYTES || entries.length < 2;) {
       const body = this.#entries.get(first + entries.length)?.body;
       if (body === undefined) break;
-      entries.push(entryOf(body));
+      entries.push(withFacts ? entryOf(body) : withoutFact(entryOf(body)));
       bytes += body.length;
     }
     return { first, newest: this.#newest, entries };
@@ -194,6 +195,14 @@ export function backupsRow(
 
 function entryOf(body: Uint8Array): SideEntry {
   return SIDE_ENTRY.read(new FieldReader(body));
+}
+
+/** The entry as a backup job of 0.13.0 can read it. */
+function withoutFact(entry: SideEntry): SideEntry {
+  const { change } = entry;
+  return change.kind === "audit"
+    ? { ...entry, change: { ...change, body: rowAt(CLUSTER_0_13, change.body) } }
+    : entry;
 }
 
 function changeOf(row: UnversionedRow): SideChange {

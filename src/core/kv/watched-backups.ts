@@ -36,6 +36,11 @@ export function problemNumber(problem: BackupProblem | undefined): number {
   return problem === undefined ? 0 : BACKUP_PROBLEMS.indexOf(problem) + 1;
 }
 
+/** The time as releases up to 0.13.0 expect it. */
+export function releasedTimeOf({ untilMs, problem }: BackupReach): number {
+  return problemNumber(problem) || untilMs;
+}
+
 /** Decodes a time and the number of a problem. Releases up to 0.13.0 have no such number, and put it in the place of the time. */
 export function reachOf(untilMs: number, number = untilMs): BackupReach {
   const problem = BACKUP_PROBLEMS[number - 1];
@@ -53,12 +58,7 @@ export function writeWatched(
 ): void {
   if (watched.length === 0) return;
   const hasField = hasRule(version, "backup-problems");
-  TIMES.write(
-    writer,
-    hasField
-      ? watched
-      : watched.map((one) => ({ ...one, untilMs: problemNumber(one.problem) || one.untilMs })),
-  );
+  TIMES.write(writer, hasField ? watched : watched.map((one) => ({ ...one, untilMs: releasedTimeOf(one) })));
   if (hasField)
     PROBLEMS.write(
       writer,

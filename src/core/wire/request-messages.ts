@@ -155,6 +155,7 @@ type Question =
       readonly id: number;
       readonly timeoutMs: number;
       readonly question: { readonly from: number };
+      readonly withFacts: boolean;
       readonly consistency: Consistency;
     }
   /** Asks the root group for a page of the audit trail. */

@@ -166,6 +166,7 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
   "side-log": declared(TYPE.sideLogRequest, kvd.ReportRequest, backupRefusal, {
     ...timed("side-log"),
     question: shaped(SIDE_QUESTION),
+    withFacts: unchecked,
     consistency: () => LINEARIZABLE,
   }),
   load: declared(TYPE.loadRequest, kvd.ReportRequest, adminRefusal, {

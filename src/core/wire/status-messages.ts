@@ -96,7 +96,7 @@ export interface NodeStatus {
   /** Named counters, such as dropped datagrams by reason. */
   readonly counters: ReadonlyMap<string, number>;
   /** The node's etcd client URL, if it has an etcd listener. Present only if the status includes metrics. */
-  readonly etcdUrl?: string;
+  readonly doorUrl?: string;
   readonly measures?: NodeMeasures;
   /** Present only if the status includes metrics. */
   readonly leading?: LeadingStatus;

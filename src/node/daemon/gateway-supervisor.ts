@@ -296,7 +296,7 @@ function viewOf(node: KvdNode, life: Life): Answers["view"] {
   life.news = node.news();
   return {
     status: node.status(),
-    members: members.map(({ id, name, address, role, etcdUrl: url, ip }) => {
+    members: members.map(({ id, name, address, role, doorUrl: url, ip }) => {
       const resolved = ip === undefined ? undefined : { host: ip, port: address.port };
       return { id, name, endpoint: formatEndpoint(address), resolved, isLearner: role !== "voter", url };
     }),

@@ -137,7 +137,7 @@ export async function runNode(
     new Map([...machine(), ...ofStart(), ...listenerPorts(etcd, http), ...(gateway?.metrics ?? [])]);
   const settings = sharedSettings(config, { keys, http });
   const node = new KvdNode(
-    { ...config, ...OF_PROCESS, moved, settings, etcdUrl: etcd && etcdUrlOf(etcd, member.address) },
+    { ...config, ...OF_PROCESS, moved, settings, doorUrl: etcd && etcdUrlOf(etcd, member.address) },
     {
       storage,
       ...directoryFiles(config.data_dir, ownFiles, { keys, log }),

@@ -253,7 +253,7 @@ export class KvdNode {
   /** Extra status for the etcd listener. `isFull` means that writes would be rejected for lack of space. */
   forEtcdApi(): {
     readonly members: readonly (Member & {
-      readonly etcdUrl: string | undefined;
+      readonly doorUrl: string | undefined;
       readonly ip: string | undefined;
     })[];
     readonly principals: Pick<Principals, "rows" | "changes">;
@@ -266,7 +266,7 @@ export class KvdNode {
     return {
       members: roster.members.map((one) => ({
         ...one,
-        etcdUrl: disks.etcdUrlOf(one.id),
+        doorUrl: disks.etcdUrlOf(one.id),
         ip: peers.ipOf(one),
       })),
       principals: this.#groups.home.state.machine.principals,

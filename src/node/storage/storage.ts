@@ -31,7 +31,7 @@ export interface PeerRecord {
   /** The nonce of the process that had this start count, and what was heard of its disk. Formats below 19 have neither. */
   readonly heard?: { readonly nonce: Uint8Array; readonly witnesses: readonly Witness[] };
   /** The URL of its etcd listener at that start. It is stored only with `heard`. */
-  readonly etcdUrl?: string;
+  readonly doorUrl?: string;
 }
 
 /** A data directory's metadata, kept outside its log. */

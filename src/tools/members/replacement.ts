@@ -49,7 +49,9 @@ export async function wasMember(
   const { entries } = await operator.audit({ what: "member", limit: AUDIT_PAGE_MAX });
   // A removal that was retried has several equal entries.
   const facts = new Map(entries.map(({ detail, fact }) => [detail, fact]));
-  const audited = [...facts.values()].flatMap((fact) => (fact?.kind === "member-removal" ? fact.name : []));
+  const audited = [...facts.values()].flatMap((fact) =>
+    fact?.kind === "member-removal" ? (fact.name ?? []) : [],
+  );
   if (audited.includes(name)) return "yes";
   const unaudited = initial.filter((one) => !audited.includes(one.name));
   return audited.length + unaudited.length >= removedCount ? "no" : "unknown";

@@ -119,7 +119,7 @@ function drift(answered: readonly Answered[]): readonly Finding[] {
 }
 
 function trust(answered: readonly Answered[]): readonly Finding[] {
-  const withEtcd = answered.filter(({ status }) => status.etcdUrl !== undefined);
+  const withEtcd = answered.filter(({ status }) => status.doorUrl !== undefined);
   return TRUST_METRICS.flatMap(([metric, what]): readonly Finding[] => {
     const values = differences(withEtcd, ({ measures }) => {
       const checksum = metricOf(measures, metric);

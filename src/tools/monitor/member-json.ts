@@ -62,7 +62,7 @@ export function jsonMember({
     damaged: node.damaged,
     version: node.version,
     engine: metricOf(node.measures, "engine_mended") === 1 ? "mended" : "unmended",
-    ...(node.etcdUrl !== undefined && { etcd_url: node.etcdUrl }),
+    ...(node.doorUrl !== undefined && { etcd_url: node.doorUrl }),
     alarms: node.alarms,
     cluster_alarms: node.clusterAlarms ?? [],
     voters: node.voters,

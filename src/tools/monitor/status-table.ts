@@ -72,7 +72,7 @@ function rowsOf(members: readonly PolledMember[]): readonly (readonly string[])[
 }
 
 /** The URL of a node's etcd listener, or `down`. Undefined if it has none. */
-export function etcdListenerOf({ etcdUrl, measures }: NodeStatus): string | undefined {
+export function etcdListenerOf({ doorUrl: etcdUrl, measures }: NodeStatus): string | undefined {
   return metricOf(measures, "etcd_up") === 0 ? "down" : etcdUrl;
 }
 

@@ -3,6 +3,7 @@ import { LayoutError } from "../../base/layout.ts";
 import {
   BOOLEAN,
   BYTES,
+  decodeShape,
   encodeShape,
   listOf,
   oneOf,
@@ -101,6 +102,12 @@ export const AUDIT_ENTRY: Shape<AuditEntry> = {
 /** The note in a form that a node or client at this version can read. */
 export function noteAt<Note extends AuditNote>(version: ClusterVersion, note: Note): Note {
   return hasRule(version, "audit-facts") ? note : { ...note, fact: undefined };
+}
+
+/** The same for the body of a row. The row of the trail's setting is no entry, and stays as it is. */
+export function rowAt(version: ClusterVersion, body: Uint8Array | undefined): Uint8Array | undefined {
+  const entry = body && decodeShape(AUDIT_ENTRY, body);
+  return typeof entry === "object" ? encodeShape(AUDIT_ENTRY, noteAt(version, entry)) : body;
 }
 
 /** The argument of the operation `audit-note`. */

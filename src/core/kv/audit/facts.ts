@@ -28,9 +28,10 @@ export const FACT = variants<Fact>({
 
 /** How entries were worded up to 0.13.0, which had no field for the fact. A cluster at that version must keep these words. */
 const SENTENCES: readonly (readonly [RegExp, (...parts: string[]) => Fact])[] = [
-  [/^created ([^,]+),/, (id) => ({ kind: "principal", change: "created", id })],
+  [/^created ([^,\s]+),/, (id) => ({ kind: "principal", change: "created", id })],
   [/^rotated the key of (.+)/, (id) => ({ kind: "principal", change: "rotated", id })],
   [/^revoked (.+)/, (id) => ({ kind: "principal", change: "revoked", id })],
+  [/^removed the expired key (.+)/, (id) => ({ kind: "principal", change: "expired", id })],
   [/^installed the initial admin key (.+)/, (keyTag) => ({ kind: "installed-key", keyTag })],
   [/^set lease to (?:off|(\d+)ms)$/, (ms = "0") => ({ kind: "leader-lease", ms: Number(ms) })],
   [/^began to remove (\S+) /, (name) => ({ kind: "member-removal", name })],

@@ -172,7 +172,7 @@ export const STATUS = declaredMessage<kvd.StatusReply.$Properties, NodeStatus>({
   voters: (voters) => listed(voters, LIST_MAX).map(text("voter")),
   peers: (peers) => listed(peers, LIST_MAX).map(PEER.read),
   clusterVersion: optional(sharedVersion),
-  etcdUrl: optional(text("URL", TEXT_CHARACTERS_MAX)),
+  doorUrl: optional(text("URL", TEXT_CHARACTERS_MAX)),
   leading: optional(mapped(LEADING_STATUS.read, LEADING_STATUS.write)),
   health: optional(mapped(CLUSTER_FACTS.read, CLUSTER_FACTS.write)),
   listeners: optional(each(LISTENER)),

@@ -68,7 +68,7 @@ const CODECS: { readonly [Kind in Greeting["kind"]]: PayloadCodec<Extract<Greeti
     groupWitnesses: each(WITNESS),
     isCopy: unchecked,
     version: optional(sharedVersion),
-    etcdUrl: optional(ETCD_URL),
+    doorUrl: optional(ETCD_URL),
     otherEtcdUrls: optional(each(MEMBER_ETCD_URL)),
   }),
   client: declaredPayload(MESSAGE_TYPE.clientHello, kvd.ClientHello, {

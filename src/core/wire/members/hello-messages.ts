@@ -35,7 +35,7 @@ export interface PeerHello {
   /** The highest cluster version that the sender supports. Absent for a node before 0.3.0. */
   readonly version?: ClusterVersion;
   /** The sender's etcd client URL, if it has an etcd listener. */
-  readonly etcdUrl?: string;
+  readonly doorUrl?: string;
   /** The etcd URLs of the other members, for a recipient that has joined while they were down. */
   readonly otherEtcdUrls?: readonly MemberEtcdUrl[];
 }

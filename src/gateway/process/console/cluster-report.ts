@@ -118,7 +118,7 @@ function memberReport(
       stored: formatBytes(status.logBytes + status.stateBytes),
       ...(disk && { onDisk: formatBytes(disk.filesBytes) }),
       version: status.version,
-      ...(status.etcdUrl !== undefined && { door: etcdListenerOf(status) }),
+      ...(status.doorUrl !== undefined && { door: etcdListenerOf(status) }),
     },
     paths: (status?.peers ?? []).map(({ name: to, up, rttMs, loss }) => ({ to, up, rttMs, loss })),
   };

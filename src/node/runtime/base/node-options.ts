@@ -29,7 +29,7 @@ export interface NodeOptions {
   /** The settings that should match on all members, as reported by `status`. */
   readonly settings?: ReadonlyMap<string, string>;
   /** The address advertised to etcd clients, if the etcd listener is enabled. */
-  readonly etcdUrl?: string | undefined;
+  readonly doorUrl?: string | undefined;
 }
 
 /** Thresholds for reclaiming unused disk space automatically. */

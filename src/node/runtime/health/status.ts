@@ -1,7 +1,7 @@
 import { formatBallot, ROOT_GROUP } from "../../../core/base/ids.ts";
 import { GROUPS_MAX } from "../../../core/base/limits.ts";
 import { knownMetrics, type MetricEntry, metricOf } from "../../../core/base/metrics.ts";
-import { isMonitored, problemNumber } from "../../../core/kv/watched-backups.ts";
+import { isMonitored, problemNumber, releasedTimeOf } from "../../../core/kv/watched-backups.ts";
 import type { LinkStats } from "../../../core/transport/service.ts";
 import { copyMetrics, defragmentMetrics, type SentCopy } from "../../../core/wire/disk-metrics.ts";
 import type {
@@ -141,7 +141,7 @@ export class Status {
   /** The status with all metrics except the directory size. */
   measured(group: Group): NodeStatus & { readonly measures: NodeMeasures } {
     const { bootstrapper, options, load, listeners, space, storage } = this.#context;
-    const { etcdUrl } = options;
+    const { doorUrl: etcdUrl } = options;
     const groups = this.#groups;
     const { watermark, bytes } = storage.snapshots(ROOT_GROUP).latest ?? { watermark: 0, bytes: 0 };
     const measures = this.#context.measures.report([
@@ -163,7 +163,7 @@ export class Status {
       measures: { ...measures, figures: metrics },
       leading: this.#leading(group),
       ...(listeners && { listeners: listeners() }),
-      ...(etcdUrl !== undefined && { etcdUrl }),
+      ...(etcdUrl !== undefined && { doorUrl: etcdUrl }),
     };
     return groups.map.groups.length === 0 ? status : { ...status, groups: groups.statuses };
   }
@@ -228,7 +228,7 @@ export class Status {
       .filter((backup) => isMonitored(backup, (id) => principals.get(id) !== undefined))
       .sort((one, other) => other.untilMs - one.untilMs)
       .flatMap(({ name, untilMs, problem }): MetricEntry[] => {
-        const time: MetricEntry = [`backup_until_ms:${name}`, untilMs];
+        const time: MetricEntry = [`backup_until_ms:${name}`, releasedTimeOf({ untilMs, problem })];
         return problem === undefined ? [time] : [time, [`backup_problem:${name}`, problemNumber(problem)]];
       });
   }

@@ -57,7 +57,7 @@ interface PeerDisk {
 
 interface Context
   extends Pick<NodeBase, "commits" | "homeState" | "identity" | "marks" | "random" | "roster" | "storage"> {
-  readonly options: Pick<NodeBase["options"], "etcdUrl">;
+  readonly options: Pick<NodeBase["options"], "doorUrl">;
   readonly keyring: NodeKeyring | undefined;
 }
 
@@ -209,9 +209,9 @@ export class PeerDisks {
   /** The URL of a member's etcd listener, also while the member is down. */
   etcdUrlOf(node: NodeId): string | undefined {
     const { identity, options } = this.#context;
-    if (node === identity.node) return options.etcdUrl;
+    if (node === identity.node) return options.doorUrl;
     const { pending, record = pending } = this.#diskOf(node);
-    return record === undefined ? this.#reportedEtcdUrls.get(node) : record.etcdUrl;
+    return record === undefined ? this.#reportedEtcdUrls.get(node) : record.doorUrl;
   }
 
   /** Whether remote clients can reach the member's etcd URL, or could reach an earlier one. */
@@ -287,7 +287,7 @@ export class PeerDisks {
       witnessEnd: home?.end ?? 0,
       groupWitnesses: [...witnesses.values()].filter((witness) => witness !== home),
       version: CLUSTER_LATEST,
-      ...(options.etcdUrl !== undefined && { etcdUrl: options.etcdUrl }),
+      ...(options.doorUrl !== undefined && { doorUrl: options.doorUrl }),
       otherEtcdUrls: this.#etcdUrlsFor(node),
       isCopy: this.#isCopy && this.unmet.length > 0,
     };
@@ -317,7 +317,7 @@ export class PeerDisks {
   /** The etcd URLs of the other members, as many as fit into a hello beside this node's own. */
   #etcdUrlsFor(recipient: NodeId): readonly MemberEtcdUrl[] {
     const { roster, identity, options } = this.#context;
-    let leftBytes = ETCD_URLS_BYTES_MAX - (options.etcdUrl?.length ?? 0);
+    let leftBytes = ETCD_URLS_BYTES_MAX - (options.doorUrl?.length ?? 0);
     return roster.members.flatMap(({ id: node }) => {
       const url = this.etcdUrlOf(node);
       if (url === undefined || node === recipient || node === identity.node) return [];
@@ -369,16 +369,16 @@ export class PeerDisks {
   #remember(disk: PeerDisk, hello: PeerHello): void {
     const isFirstMeeting = disk.record === undefined;
     const isNewStart = disk.record === undefined || hello.startCount > disk.record.startCount;
-    const { startCount, etcdUrl } = hello;
+    const { startCount, doorUrl: etcdUrl } = hello;
     // A record from before format 20 has no URL.
-    if ((isNewStart || etcdUrl !== disk.record?.etcdUrl) && disk.pending?.startCount !== hello.startCount) {
+    if ((isNewStart || etcdUrl !== disk.record?.doorUrl) && disk.pending?.startCount !== hello.startCount) {
       disk.startNonce = hello.nonce.slice();
       const record = withHeard(
         {
           node: disk.id,
           incarnation: hello.incarnation.slice(),
           startCount,
-          ...(etcdUrl !== undefined && { etcdUrl }),
+          ...(etcdUrl !== undefined && { doorUrl: etcdUrl }),
         },
         disk,
       );

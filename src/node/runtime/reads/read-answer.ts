@@ -94,7 +94,10 @@ export function readAnswer(request: PresentRequest, source: ReadSource): ReplyBo
     case "side-log":
       return {
         kind: "report",
-        content: encodeShape(SIDE_PAGE, source.machine.sideLog.page(request.question.from)),
+        content: encodeShape(
+          SIDE_PAGE,
+          source.machine.sideLog.page(request.question.from, request.withFacts),
+        ),
       };
     case "map":
       return { kind: "shards", content: mapContent(request, source.machine.ownedShards.map) };

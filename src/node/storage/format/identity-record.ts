@@ -37,7 +37,7 @@ export function encodePeer(peer: PeerRecord): Uint8Array {
   writer.bytes(peer.heard.nonce);
   for (const { group, promised, accepted, end } of peer.heard.witnesses)
     writer.u32(group).safeInteger(promised).safeInteger(accepted).safeInteger(end);
-  if (peer.etcdUrl !== undefined) writer.u32(URL_FOLLOWS).text(peer.etcdUrl);
+  if (peer.doorUrl !== undefined) writer.u32(URL_FOLLOWS).text(peer.doorUrl);
   return writer.finish();
 }
 
@@ -54,7 +54,7 @@ export function decodePeer(body: Uint8Array): PeerRecord {
   const witnesses: Witness[] = [];
   while (!reader.isAtEnd) {
     const group = reader.u32();
-    if (group === URL_FOLLOWS) return { ...peer, heard: { nonce, witnesses }, etcdUrl: reader.text() };
+    if (group === URL_FOLLOWS) return { ...peer, heard: { nonce, witnesses }, doorUrl: reader.text() };
     witnesses.push({
       group: group as GroupId,
       promised: reader.safeInteger(),

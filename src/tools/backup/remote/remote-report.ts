@@ -5,7 +5,7 @@ import {
   hasRule,
   laterVersion,
 } from "../../../core/base/cluster-version.ts";
-import { type BackupReach, NEVER_UPLOADED, problemNumber } from "../../../core/kv/watched-backups.ts";
+import { type BackupReach, NEVER_UPLOADED, releasedTimeOf } from "../../../core/kv/watched-backups.ts";
 import { backupAges } from "../../monitor/backup-findings.ts";
 import { answeredOf } from "../../monitor/findings.ts";
 import { NODE_TIMEOUT_MS, pollMembers } from "../../monitor/poll.ts";
@@ -46,7 +46,7 @@ export class RemoteReport {
     const { operator } = this.#client;
     if (problem !== undefined && hasRule(this.#version, "backup-problems"))
       await operator.noteBackupProblem(this.#name, problem, { signal });
-    else await operator.noteBackup(new Date(problemNumber(problem) || untilMs), { signal }, this.#name);
+    else await operator.noteBackup(new Date(releasedTimeOf({ untilMs, problem })), { signal }, this.#name);
     this.#reported = { untilMs, problem };
   }
 }

@@ -6,11 +6,10 @@ import { compareBytes, equalBytes } from "../../../core/base/bytes.ts";
 import { CLUSTER_0_2, hasRule } from "../../../core/base/cluster-version.ts";
 import { ROOT_GROUP } from "../../../core/base/ids.ts";
 import { TTL_MS_MIN } from "../../../core/base/limits.ts";
-import { decodeShape, encodeShape } from "../../../core/base/shape.ts";
+import { decodeShape } from "../../../core/base/shape.ts";
 import { keyTagOf, passwordTagOf } from "../../../core/kv/access/certified.ts";
 import { isPrincipalRow, Principals, principalsMeta } from "../../../core/kv/access/principals.ts";
-import { AUDIT_ENTRY, noteAt } from "../../../core/kv/audit/entry.ts";
-import type { AuditRow } from "../../../core/kv/audit/trail.ts";
+import { AUDIT_ENTRY, rowAt } from "../../../core/kv/audit/entry.ts";
 import { BRIEF_TTL_MS } from "../../../core/kv/expiries.ts";
 import type { KeyInterval, KeyRecord } from "../../../core/kv/key-record.ts";
 import { keyText, textBytes } from "../../../core/kv/key-text.ts";
@@ -287,7 +286,9 @@ export class ReplayedState {
       const { revision, timeMs } = entry;
       const row = changedRow(entry);
       if (row === undefined) continue;
-      if (row.table === "audit") rows.push(this.#atBaseVersion(row));
+      // The restored cluster has the version of the full backup, even if an upgrade was finished after that.
+      if (row.table === "audit")
+        rows.push({ ...row, body: rowAt(this.#base.machine.clusterVersion ?? CLUSTER_0_2, row.body) });
       else if (row.table !== "expiries") rows.push(row);
       else if (row.expiry?.kind === "ttl" && this.#wants(row.key)) {
         const text = keyText(row.key);
@@ -368,16 +369,6 @@ export class ReplayedState {
     if (this.#hasSideLog) return lease.ttlMs <= BRIEF_TTL_MS ? renewed : lease;
     if (lease.expiresMs > this.#nowMs) return lease;
     return hasKeys ? renewed : undefined;
-  }
-
-  /** The restored cluster has the version of the full backup, even if an upgrade was finished after that. */
-  #atBaseVersion(row: AuditRow): AuditRow {
-    const entry = row.body && decodeShape(AUDIT_ENTRY, row.body);
-    if (typeof entry !== "object") return row;
-    return {
-      ...row,
-      body: encodeShape(AUDIT_ENTRY, noteAt(this.#base.machine.clusterVersion ?? CLUSTER_0_2, entry)),
-    };
   }
 
   /** A record has the setting as of its time. Only the audit trail shows when it changed between two records. */

@@ -57,7 +57,7 @@ t.test("a member that moves its etcd listener to loopback is remembered", async 
   let observer: PeerDisks | undefined;
   t.capture(PeerDisks.prototype, "onUp", function (this: PeerDisks, hello) {
     if (hello.node === node(2).id) observer = this;
-    onUp.call(this, { ...hello, etcdUrl: `https://${host}:2379` });
+    onUp.call(this, { ...hello, doorUrl: `https://${host}:2379` });
   });
   const found = [];
   for (host of ["127.0.0.1", "[::1]", "192.0.2.1", "127.0.0.1", "127.0.0.1"]) {
