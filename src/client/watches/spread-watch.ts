@@ -9,18 +9,24 @@ import type { ShardMap } from "../../core/kv/shards/map.ts";
 import { groupOf } from "../../core/kv/shards/map.ts";
 import type { Scope } from "../../core/kv/shards/shard.ts";
 import type { EventItem } from "../../core/wire/reply-messages.ts";
+import { LINEARIZABLE } from "../../core/wire/request-messages.ts";
 import { MOVED_RETRY_MS } from "../calls/sections.ts";
+import { REPLICA } from "../calls/target.ts";
 import type { WatchEvent } from "../replies.ts";
 import type { PollTimes, WatchPage, WatchPlan, WatchSource } from "./watch-poll.ts";
 import { eventsOf, markMidDelete, pollPage } from "./watch-poll.ts";
-import type { Cursor, Lane, Unfinished, WatchPosition } from "./watch-position.ts";
 import {
   advanced,
+  type Cursor,
   cursorAt,
   hasOneRevision,
+  type Lane,
   lanesOf,
+  type Mark,
   nextRevisionOf,
   placedMarks,
+  type Unfinished,
+  type WatchPosition,
 } from "./watch-position.ts";
 
 /** After this many consecutive `moved` responses to one lane with no move in progress, assume a needed move was pruned. */
@@ -145,6 +151,12 @@ export class SpreadWatch {
 
   async #page(times: PollTimes): Promise<readonly WatchEvent[] | undefined> {
     this.#endPage();
+    // A cached map may lack the move that returned the keys to the root group.
+    if (this.#foreignPrefix() !== undefined)
+      await this.#source.fetchMap(REPLICA, LINEARIZABLE, {
+        timeoutMs: times.timeoutMs,
+        signal: this.#signal,
+      });
     const rest = this.#rest;
     const lanes = rest === undefined ? this.#lanes() : new Map([["rest", this.#laneOf(rest)]]);
     // The other polls outlast an unfinished revision. An idle lane whose poll is always canceled would fall out of the history.
@@ -199,24 +211,37 @@ export class SpreadWatch {
   #lanes(): ReadonlyMap<string, Lane> {
     const map = this.#source.map;
     const marks = this.#placed(this.#position);
-    const sharded = marks.find(
-      ({ scope }) => scope !== undefined && locate([scope], this.#plan).kind === "spread",
-    )?.scope;
-    if (sharded !== undefined && !this.#spansTags) this.#refuseForeignRevision(map, sharded.prefix);
-    this.#spansTags ||= sharded !== undefined;
+    const foreign = this.#foreignPrefix();
+    if (foreign !== undefined) {
+      const message = `${shownKey(foreign)} is sharded, and each group has its own revisions: resume from the cursor of a watch, not from a revision`;
+      throw new KvdError(failure("cross_shard", "not_applied", message));
+    }
+    this.#spansTags ||= this.#spreadPrefix(marks) !== undefined;
     this.#position = marks;
     const starting = marks.filter(({ from }) => from === 0);
     return lanesOf(map, starting.length > 0 ? starting : marks);
   }
 
+  #spreadPrefix(marks: WatchPosition): Uint8Array | undefined {
+    return marks.find(({ scope }) => scope && locate([scope], this.#plan).kind === "spread")?.scope?.prefix;
+  }
+
   /** A watch over several tags can start from a revision only if the root group held all of them at that revision. */
-  #refuseForeignRevision(map: ShardMap, prefix: Uint8Array): void {
-    const before = this.#position
-      .filter(({ from }) => from > 1)
-      .map((mark) => ({ ...mark, from: mark.from - 1 }));
-    if (placedMarks(map, before).every(({ group }) => group === ROOT_GROUP)) return;
-    const message = `${shownKey(prefix)} is sharded, and each group has its own revisions: resume from the cursor of a watch, not from a revision`;
-    throw new KvdError(failure("cross_shard", "not_applied", message));
+  #foreignPrefix(): Uint8Array | undefined {
+    if (this.#spansTags) return undefined;
+    const map = this.#source.map;
+    const isOfRoot = ({ from, ...section }: Mark): boolean => {
+      // Shards that arrived at that very revision were there, even if they have left with the next one.
+      const past = map.past.filter(({ to, adoptedAt }) => to !== ROOT_GROUP || adoptedAt !== from - 1);
+      return (
+        from <= 1 ||
+        placedMarks({ ...map, past }, [{ ...section, from: from - 1 }]).every(
+          ({ group }) => group === ROOT_GROUP,
+        )
+      );
+    };
+    const prefix = this.#spreadPrefix(placedMarks(map, this.#position));
+    return prefix === undefined || this.#position.every(isOfRoot) ? undefined : prefix;
   }
 
   #keepOnly(lanes: ReadonlyMap<string, Lane>): void {

@@ -12,7 +12,7 @@ import type { Cursor } from "./watch-position.ts";
 export type WatchPage = Extract<ReplyBody, { kind: "events" }>;
 
 /** The part of `Caller` that a watch uses. */
-export type WatchSource = Pick<Caller, "ask" | "timers" | "map">;
+export type WatchSource = Pick<Caller, "ask" | "timers" | "map" | "fetchMap">;
 
 export interface WatchPlan extends KeyInterval {
   /** Where the watch starts. Revision 0 means the next one. */

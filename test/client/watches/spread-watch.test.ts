@@ -37,6 +37,7 @@ function resume(past: ShardMap["past"], more: { oldest?: number } = {}): Promise
       timeoutMs: 3000,
     },
     {
+      fetchMap: async () => EMPTY_MAP,
       map: { ...EMPTY_MAP, past },
       timers: cluster.seams(host).timers,
       ask: () =>
@@ -107,6 +108,7 @@ t.test(
         timeoutMs: 3000,
       },
       {
+        fetchMap: async () => EMPTY_MAP,
         map: EMPTY_MAP,
         timers: cluster.seams(cluster.newHost("watcher")).timers,
         ask: async () => ({ body: pages.shift() }) as never,
@@ -138,6 +140,7 @@ t.test("changes in other keys do not hide that a watch has lost some shards", as
       timeoutMs: 3000,
     },
     {
+      fetchMap: async () => EMPTY_MAP,
       map: { ...EMPTY_MAP, past: OTHER_MOVES },
       timers: cluster.seams(host).timers,
       async ask(_target, question) {
@@ -178,6 +181,7 @@ t.test(
         timeoutMs: 3000,
       },
       {
+        fetchMap: async () => EMPTY_MAP,
         map: EMPTY_MAP,
         timers: cluster.seams(host).timers,
         async ask(_target, question) {

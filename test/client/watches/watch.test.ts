@@ -58,6 +58,7 @@ function begin({ from = 0, ...plan }: Partial<WatchPlan> & { from?: number } = {
       ...plan,
     },
     {
+      fetchMap: async () => EMPTY_MAP,
       ask: ask as unknown as WatchSource["ask"],
       map: EMPTY_MAP,
       timers: { after, every: after, soon: setImmediate },

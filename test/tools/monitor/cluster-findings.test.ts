@@ -76,7 +76,7 @@ t.test("members that serve clients differently are named", async (t) => {
     { evidence: "etcd.listen is on for loopback at n1; off at n2", consequence: "etcd API disabled" },
   ]);
   const revoking = (checksum: number, etcdUrl?: string) => ({
-    status: etcdUrl === undefined ? {} : { etcdUrl },
+    status: etcdUrl === undefined ? {} : { doorUrl: etcdUrl },
     measures: { figures: new Map([["revocations_checksum", checksum]]) },
   });
   t.same(findingsOf(polled([revoking(0xab, "a"), revoking(0xab, "b"), revoking(0)])), []);

@@ -158,7 +158,11 @@ function pollGroups(t: Test, wait: string, answer: (keys: string, request: Watch
   };
   client.onBehalfOf = () => client;
   client.watch = ({ onOutage } = {}) =>
-    new Watch({ ...plan, onOutage, consistency: LINEARIZABLE, timeoutMs: 5000 }, source, () => undefined);
+    new Watch(
+      { ...plan, onOutage, consistency: LINEARIZABLE, timeoutMs: 5000 },
+      { ...source, fetchMap: async () => source.map },
+      () => undefined,
+    );
   return ask(`GET /v1/watch?start=t&end=v&wait=${wait}`);
 }
 
