@@ -13,7 +13,7 @@ import { atKey } from "../calls/target.ts";
 import type { Bytes, HistoryOptions } from "../options.ts";
 import type { KeyChange } from "../replies.ts";
 import { revisionAt } from "../watches/revision-at.ts";
-import { changesIn, isArrival, reachAt, type Tenure, tenuresOf } from "../watches/tenures.ts";
+import { changesIn, isArrival, type Tenure, tenuresOf, wholeReach } from "../watches/tenures.ts";
 import { changeOf } from "../watches/watch-poll.ts";
 import { layoutIn } from "./revisions.ts";
 
@@ -29,11 +29,14 @@ async function* walk(
   options: HistoryOptions,
 ): AsyncGenerator<KeyChange, void, undefined> {
   let left = options.limit === undefined ? Number.POSITIVE_INFINITY : wholeNumber(options.limit, "limit");
+  // If the key moves meanwhile, the group that has just been read becomes a former one.
+  let before = options.before || Number.POSITIVE_INFINITY;
   let tooOld: unknown;
   try {
     for await (const change of sinceArrival(caller, key, left, options)) {
       yield change;
       left--;
+      before = change.revision;
     }
   } catch (error) {
     // The requested end may precede the key's arrival in its group.
@@ -45,7 +48,7 @@ async function* walk(
     left === 0 || options.consistency === "stale" ? [] : await formerTenures(caller, key, options);
   const { atMs = Number.POSITIVE_INFINITY } = atOf(options, "before");
   const isWanted = (change: KeyChange): boolean =>
-    change.revision < (options.before || Number.POSITIVE_INFINITY) && (change.time?.getTime() ?? 0) <= atMs;
+    change.revision < before && (change.time?.getTime() ?? 0) <= atMs;
   for (const tenure of former) {
     let changes: KeyChange[] = [];
     if (left === 0) return;
@@ -72,7 +75,7 @@ async function formerTenures(
   const map = await caller.fetchMap(readTarget(options), consistency, how);
   const [share] = layoutIn(map, { start: key, end: keyAfter(key) }).flat();
   if (share === undefined || !map.past.some((move) => isArrival(move, share))) return [];
-  const tenures = await tenuresOf(map.past, share, reachAt(caller, 1, how));
+  const tenures = await tenuresOf(map.past, share, wholeReach(caller, how));
   return tenures.filter(({ since, until }) => until !== undefined && since < until);
 }
 

@@ -3,7 +3,7 @@
 
 import { equalBytes } from "../../core/base/bytes.ts";
 import { failure, hasCode, KvdError } from "../../core/base/errors.ts";
-import { ROOT_GROUP } from "../../core/base/ids.ts";
+import { type GroupId, ROOT_GROUP } from "../../core/base/ids.ts";
 import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../core/base/limits.ts";
 import { groupOf, isLost, type ShardMap } from "../../core/kv/shards/map.ts";
 import type { ShardSet } from "../../core/kv/shards/shard.ts";
@@ -77,12 +77,7 @@ export function reachAt(caller: Caller, atMs: number, how: RequestOptions): Reac
   return async (share: Share & Pick<Tenure, "until">) => {
     const { start, end, group, scope, until } = share;
     const { map } = caller;
-    if (
-      until !== undefined &&
-      group !== ROOT_GROUP &&
-      (groupOf(map, group) === undefined || isLost(map, group))
-    )
-      return cutAt(until, GONE);
+    if (until !== undefined && isGone(map, group)) return cutAt(until, GONE);
     const hasMoved = until !== undefined || map.past.some((move) => isArrival(move, share));
     const question = { ...watchStart({ start, end }, atMs), ...(hasMoved && { ofGroup: true as const }) };
     try {
@@ -94,6 +89,19 @@ export function reachAt(caller: Caller, atMs: number, how: RequestOptions): Reac
       return { revision: error.failure.oldest - 1, cut: error };
     }
   };
+}
+
+/** Finds where each group's history begins. That needs no clock, so it works while one is wrong. */
+export function wholeReach(caller: Caller, how: RequestOptions): ReachOf {
+  return async ({ group, until }: Share & Pick<Tenure, "until">) => {
+    if (until !== undefined && isGone(caller.map, group)) return cutAt(until, GONE);
+    const { body } = await caller.ask({ kind: "replica", group }, { kind: "floor" }, how);
+    return { revision: body.compacted };
+  };
+}
+
+function isGone(map: ShardMap, group: GroupId): boolean {
+  return group !== ROOT_GROUP && (groupOf(map, group) === undefined || isLost(map, group));
 }
 
 function cutAt(revision: number, why: string): Reach {

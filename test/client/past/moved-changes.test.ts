@@ -162,3 +162,48 @@ t.test("more changed keys than fit into memory are read in several passes", asyn
   for (const bytesMax of [1, 2000, 1e6])
     t.strictSame(await ended(read(bytesMax)), KEYS.toSorted(), `${bytesMax} bytes`);
 });
+
+// Found by seed 9339220.
+t.test("a history repeats no change if its key moves while it is read", async (t) => {
+  const { client, ended, spread } = setUp();
+  for (const value of ["a", "b"]) await ended(client.put("s/0", value));
+  const history = client.history("s/0");
+  const first = await ended(history.next());
+  await spread(1);
+  const changes = [first.value, ...(await ended(Array.fromAsync(history)))];
+  t.same(
+    changes.map((change) => change?.kind === "put" && text(change.record.value)),
+    ["b", "a"],
+  );
+});
+
+// Found by seed 9339206.
+t.test("the history of a moved key does not depend on the nodes' clocks", async (t) => {
+  const { cluster, client, ended, spread } = setUp();
+  await ended(client.put("s/0", "a"));
+  await spread(1);
+  await ended(client.put("s/0", "b"));
+  for (const { host } of cluster.members) host.jumpWallClock(-HOUR_MS);
+  t.equal((await ended(Array.fromAsync(client.history("s/0")))).length, 2);
+});
+
+// Found by seed 9339211.
+t.test("a watch from a revision is refused only if the root group lacked its keys then", async (t) => {
+  const { cluster, client, ended, spread } = setUp();
+  const host = cluster.newHost("c2");
+  host.start(() => undefined);
+  const stale = new Client({ endpoints: cluster.members.map(({ address }) => address) }, cluster.seams(host));
+  await spread(1);
+  const whileSharded = (await ended(stale.put("s/0", "a"))).revision;
+  await spread(0);
+  const afterMerge = (await ended(client.get("s/0"))).revision;
+  await spread(1);
+  await ended(client.put("s/0", "b"));
+  const firstChange = async (from: number) => {
+    for await (const event of stale.watch({ prefix: "s/", from }))
+      if (event.kind === "put") return text(event.record.value);
+    return undefined;
+  };
+  t.equal(await ended(firstChange(afterMerge + 1)), "b");
+  await t.rejects(ended(firstChange(whileSharded + 1)), { code: "cross_shard" });
+});
