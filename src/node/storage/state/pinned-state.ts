@@ -181,7 +181,7 @@ export class PinnedState implements AppliedState {
 
   *valueSizes(start: Uint8Array, end: Uint8Array | undefined): Generator<readonly [Uint8Array, number]> {
     const rowKeys = this.#environment.keys("keys", this.#within(start, end), this.#snapshot);
-    for (const key of this.#guarded(rowKeys.map(readUserKey))) yield [key, this.valueBytes(key)];
+    for (const key of this.#guarded(() => rowKeys.map(readUserKey))) yield [key, this.valueBytes(key)];
   }
 
   *range(start: Uint8Array, end: Uint8Array | undefined): Generator<readonly [Uint8Array, KeyRecord]> {
@@ -310,13 +310,13 @@ export class PinnedState implements AppliedState {
   }
 
   #rowsIn(table: RowTable, bounds: Partial<RangeBounds>, offset = 0): Generator<Row> {
-    return this.#guarded(this.#environment.range(table, bounds, this.#snapshot, offset));
+    return this.#guarded(() => this.#environment.range(table, bounds, this.#snapshot, offset));
   }
 
-  *#guarded<Item>(items: Iterable<Item>): Generator<Item> {
+  *#guarded<Item>(items: () => Iterable<Item>): Generator<Item> {
     try {
       // Errors thrown in the caller's loop are not caught here; they only close the range.
-      yield* items;
+      yield* items();
     } catch (error) {
       this.#damaged("it cannot be read", error);
     }
