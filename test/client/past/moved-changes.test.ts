@@ -8,6 +8,7 @@ import { historyAt, layoutOf, positionOf } from "../../../src/client/past/revisi
 import { text } from "../../../src/client/text.ts";
 import { LAB_WINDOW } from "../../../src/lab/oracles/compaction.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
+import { failureOf } from "../../framework/simulation/slow-cluster.ts";
 import { virtualCluster } from "../../framework/simulation/virtual-cluster.ts";
 
 const KEYS = Array.from({ length: 12 }, (_, tag) => `s/${tag}`);
@@ -205,5 +206,5 @@ t.test("a watch from a revision is refused only if the root group lacked its key
     return undefined;
   };
   t.equal(await ended(firstChange(afterMerge + 1)), "b");
-  await t.rejects(ended(firstChange(whileSharded + 1)), { code: "cross_shard" });
+  t.equal((await failureOf(ended(firstChange(whileSharded + 1))))?.code, "cross_shard");
 });
