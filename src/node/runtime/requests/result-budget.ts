@@ -79,6 +79,8 @@ export class ResultBudget {
    * member that has forwarded the write.
    */
   admit(group: Group, origin: Origin, write: EncodedCommand, clientLink = 0): Failure | undefined {
+    // Several shard moves can each copy all results between two ticks.
+    if (write.command.operation.kind === "move-step") this.tick();
     if (this.#level < SHARED_PART) return undefined;
     const { resultLevels, clock } = this.#context;
     const level = resultLevels.fullest(group.context.groupRoster.members, clock.nowMs());
