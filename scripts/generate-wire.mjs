@@ -1,7 +1,7 @@
 // Makes src/core/wire/schema.generated.{js,d.ts} from src/core/wire/kvd.proto, unless they are newer than it.
 // It also makes the messages of the etcd API.
 import { spawnSync } from "node:child_process";
-import { statSync } from "node:fs";
+import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import "./generate-etcd.mjs";
@@ -23,10 +23,20 @@ function pbjs(...more) {
   if (status !== 0) throw new Error("pbjs failed");
 }
 
+/** pbjs puts all messages into one object. As separate exports, a bundle leaves out those that its program does not use. */
+function withExports(code) {
+  const [, head, messages] = /^(.*)const \$root = .*?const kvd = \{\};(.*)return kvd;/s.exec(code);
+  const exports = messages
+    .replaceAll(/^ {4}kvd\.(\w+) = /gm, "export const $1 = /* @__PURE__ */ ")
+    .replaceAll("$root.kvd.", "");
+  return `${head}${exports}\nexport * as kvd from "./schema.generated.js";\n`;
+}
+
 const changedMs = (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 const sourcesMs = Math.max(changedMs(schema), changedMs(fileURLToPath(import.meta.url)));
 if (changedMs(`${wire}schema.generated.d.ts`) <= sourcesMs || changedMs(out) <= sourcesMs) {
   // The types are generated from the comments. The code does not need those, so a second run leaves them out.
   pbjs("--dts");
   pbjs("--no-comments");
+  writeFileSync(out, withExports(readFileSync(out, "utf8")));
 }
