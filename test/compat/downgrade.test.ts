@@ -44,12 +44,26 @@ t.test("a guarded range delete requires a finished upgrade, and a plain one does
   t.equal(refusal(), undefined);
 });
 
+t.test("a backup's problem requires a finished upgrade, and its time does not", async (t) => {
+  const refusal = (report: { untilMs: number; problem?: number }) =>
+    admissionRefusal(
+      command({ kind: "note-backup", name: "remote:a", ...report }, { sequence: 1 }),
+      UNFINISHED,
+    );
+  t.match(refusal({ untilMs: 0, problem: 2 }), { message: /kvadm upgrade/ });
+  t.equal(refusal({ untilMs: 2 }), undefined);
+});
+
 t.test(
   "0.13.0 knows every kind of command and row, except those that wait for the cluster version",
   async (t) => {
     t.strictSame(
       [...storedNames()].filter((name) => !RELEASED["0.13.0"].names.includes(name)),
-      ["operation 40 field 10 positiveIfAny", "message Batch field 8 double"],
+      [
+        "operation 40 field 10 positiveIfAny",
+        "operation 30 field 6 positiveIfAny",
+        "message Batch field 8 double",
+      ],
     );
   },
 );
