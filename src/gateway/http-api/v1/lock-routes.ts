@@ -253,14 +253,14 @@ function planRelease({ remainder, query, headers }: Input): Plan {
     touches: touchesOf("write", name),
     act: async (context) => {
       const reply = await release(context, lockKey(name, leaseId), token);
-      if (reply === undefined) throw notQueued(leaseId);
+      if (reply === undefined) throw notQueued(leaseId, token);
       return json({ lease: leaseId, revision: reply.revision }, reply);
     },
   };
 }
 
-function notQueued(leaseId: number): HttpError {
-  return notFound(`lease ${leaseId} is not in this queue`);
+function notQueued(leaseId: number, token?: number): HttpError {
+  return notFound(`lease ${leaseId} is not in this queue${token ? ` with the fencing token ${token}` : ""}`);
 }
 
 function lockLeaseOf(fields: JsonFields): LockLease {
