@@ -35,8 +35,8 @@ export class EarlyExpiryOracle {
     if (!this.#proposedMs.has(name)) this.#proposedMs.set(name, atMs);
   }
 
-  /** Called for the next slot that holds a batch, with the cluster time after it. */
-  onApplied(slot: number, batch: Batch, timeMs: number): void {
+  /** Called for the next slot that holds a batch, with the cluster time after it, and the time from which its TTLs count. */
+  onApplied(slot: number, batch: Batch, timeMs: number, startMs = timeMs): void {
     const proposedMs = this.#proposedMs.get(nameOf(batch));
     if (proposedMs === undefined) return;
     this.#atMs = Math.max(this.#atMs, proposedMs);
@@ -46,7 +46,7 @@ export class EarlyExpiryOracle {
       "I25 nothing expires early",
       () => `by slot ${slot}, cluster time had run ${leadMs - this.#leadMinMs} ms ahead of the fastest clock`,
     );
-    this.#leadMinMs = Math.min(this.#leadMinMs, leadMs);
+    this.#leadMinMs = Math.min(this.#leadMinMs, leadMs + startMs - timeMs);
   }
 }
 

@@ -1,6 +1,6 @@
 import { present } from "../../core/base/assert.ts";
 import { type GroupId, ROOT_GROUP, type Slot } from "../../core/base/ids.ts";
-import type { Batch } from "../../core/kv/command.ts";
+import { type Batch, expiringKeys } from "../../core/kv/command.ts";
 import type { ChosenEntry } from "../../core/paxos/effects.ts";
 import type { Membership } from "../../core/paxos/membership/membership.ts";
 import { decodeBatch } from "../../core/wire/commands/command-codec.ts";
@@ -121,8 +121,14 @@ export class GroupOracle {
     if (isFirst) this.bounds.onLearned();
     if (typeof batch === "object" && this.#options.isSeed) this.#checkCompactions(batch);
     ledger.onChosen(group, entry);
-    if (typeof batch === "object")
-      this.#pace.onApplied(entry.slot, batch, this.#log.metaAt(entry.slot + 1).timeMs);
+    if (typeof batch !== "object") return;
+    const { timeMs } = this.#log.metaAt(entry.slot + 1);
+    this.#pace.onApplied(
+      entry.slot,
+      batch,
+      timeMs,
+      group === ROOT_GROUP ? timeMs : ttlStartMs(batch, timeMs),
+    );
   }
 
   /** These clients never ask for a compaction, so each is the leader's. */
@@ -160,4 +166,10 @@ function pastOf(state: StateRows): unknown {
     .filter(({ revision }) => revision > compacted)
     .map(({ key, revision, record, previousRevision }) => ({ key, revision, record, previousRevision }));
   return [changes, [...state.deleted].filter(([, revision]) => revision > compacted).sort()];
+}
+
+/** A delayed heartbeat may set a shard group's stamp back by any amount. Only a batch that starts a TTL has to allow for that. */
+function ttlStartMs({ commands, stampMs, lagMs = 0 }: Batch, timeMs: number): number {
+  const startsTtl = commands.some(({ operation }) => expiringKeys(operation).length > 0);
+  return startsTtl ? Math.max(timeMs, stampMs + lagMs) : Number.POSITIVE_INFINITY;
 }

@@ -2,6 +2,7 @@ import t from "tap";
 import { BALLOT_ZERO } from "../../../src/core/base/ids.ts";
 import type { Batch } from "../../../src/core/kv/command.ts";
 import { EarlyExpiryOracle } from "../../../src/lab/oracles/early-expiry.ts";
+import { batch } from "../../framework/fixtures/test-state.ts";
 
 /** Slots as [cluster time, true time of the proposal]. */
 function pass(pace: EarlyExpiryOracle, ...slots: readonly (readonly [timeMs: number, atMs: number])[]): void {
@@ -45,4 +46,21 @@ t.test("a batch that a later leader brings back behind its predecessor's takes p
   pass(pace, [1000, 0], [1250, 800]);
   t.doesNotThrow(() => pace.onApplied(3, late, 1250));
   t.throws(() => pass(pace, [1600, 900]), /^I25/);
+});
+
+// Found by seed 9339287.
+t.test("a stamp that lags counts only from the time at which its TTLs start", async (t) => {
+  const afterLag = (startMs: number) => () => {
+    const pace = new EarlyExpiryOracle(1);
+    for (const [stampMs, atMs, ttlStartMs] of [
+      [1000, 3000, startMs],
+      [4000, 4000, 4000],
+    ] as const) {
+      const stamped = batch(stampMs);
+      pace.onProposed(stamped, atMs);
+      pace.onApplied(1, stamped, stampMs, ttlStartMs);
+    }
+  };
+  t.doesNotThrow(afterLag(3000));
+  t.throws(afterLag(1000), /^I25/);
 });
