@@ -2,6 +2,7 @@ import { enterNetwork } from "../../test/framework/machines/network.ts";
 import { isInstalled } from "../../test/framework/processes/processes.ts";
 import { commandLine, PlanError, positive, runCommand } from "../command-line.ts";
 import { LOAD_CASES } from "../operations/load-cases.ts";
+import { meansOf } from "../operations/means.ts";
 import { READ_CASES } from "../operations/read-cases.ts";
 import { type Choice, measureGroup, type Outcome, type Result } from "../operations/runner.ts";
 import { GROUPS, INTERFACES, type Sample } from "../operations/trial.ts";
@@ -90,6 +91,18 @@ await runCommand(async () => {
       "tenfoldMemoryMiB",
     ],
     rows: rows.toSorted((left, right) => badnessOf(right) - badnessOf(left)),
+  });
+  report.add({
+    title: "By interface",
+    notes: ["Each row above counts at both sizes. A failed operation has no ratio."],
+    columns: {
+      interface: "interface",
+      mean: "geometric mean",
+      ratios: "ratios",
+      atMostOne: "at most 1",
+      aboveTwo: "above 2",
+    },
+    rows: meansOf(rows),
   });
   if (rows.some(({ failure }) => failure !== undefined)) process.exitCode = 1;
 });
