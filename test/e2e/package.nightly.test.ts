@@ -92,7 +92,10 @@ t.test(
   async (t) => {
     await withDirectory(async (directory) => {
       const whole = await project(t, join(directory, "whole"), ["."], "kvd/client");
-      const needed = ["node_modules/long", "node_modules/protobufjs", "build/client"];
+      const needed = [
+        ...["long", "protobufjs", "proxy-from-env", "ws"].map((name) => `node_modules/${name}`),
+        "build/client",
+      ];
       const alone = await project(t, join(directory, "alone"), needed, "kvd-client");
       const run = (program: string, ...args: string[]) => whole(`node_modules/.bin/${program}`, args);
       for (const program of ["kvd", "kvadm", "kvcli", "kvlab"])
