@@ -10,16 +10,12 @@ const ROUNDS = 5;
 async function holdersOf(cluster: DevCluster, text: string): Promise<readonly string[]> {
   const holders: string[] = [];
   for (const { id, dir } of cluster.list()) {
-    const log = await readLogOffline(dir, new SystemCrypto());
-    try {
-      for (const { value } of log.entries()) {
-        if (Buffer.from(value.bytes).includes(text)) {
-          holders.push(id);
-          break;
-        }
+    await using log = await readLogOffline(dir, new SystemCrypto());
+    for (const { value } of log.entries()) {
+      if (Buffer.from(value.bytes).includes(text)) {
+        holders.push(id);
+        break;
       }
-    } finally {
-      await log.close();
     }
   }
   return holders;

@@ -9,7 +9,7 @@ import type { HeldLease } from "../../client/locks/held-lease.ts";
 import { hasCode } from "../../core/base/errors.ts";
 import { ProgramError } from "../../core/base/program-error.ts";
 import { RESERVATION_LEASES } from "../../core/kv/stop-reservation.ts";
-import { pause } from "../../system/io/system-timers.ts";
+import { ticks } from "../../system/io/system-timers.ts";
 import type { Run } from "../shared/program/command.ts";
 import { print } from "../shared/program/output.ts";
 import { timeLimitOf } from "../shared/session/session.ts";
@@ -69,9 +69,8 @@ export function isLockLost(error: unknown): boolean {
 async function acquire(run: Run, client: Client, subject: string): Promise<HeldLease | undefined> {
   let hash = createHash("sha256").update(subject).digest();
   let isWaiting = false;
-  const endMs = performance.now() + (timeLimitOf(run) ?? WAIT_MS);
   const obstacle = `another kvadm command is changing ${subject}`;
-  while (performance.now() < endMs) {
+  for await (const _ of ticks({ everyMs: POLL_MS, forMs: timeLimitOf(run) ?? WAIT_MS })) {
     const leaseId = RESERVATION_LEASES.first + hash.readUInt32BE();
     try {
       const { lease } = await client.lease(leaseId);
@@ -87,7 +86,6 @@ async function acquire(run: Run, client: Client, subject: string): Promise<HeldL
     }
     if (!isWaiting) print(run, { note: `kvadm: waiting: ${obstacle}\n` });
     isWaiting = true;
-    await pause(POLL_MS);
   }
   const message = `${obstacle}, so nothing was changed: repeat this one when it has finished`;
   throw new ProgramError(message, { reason: "notApplied", code: "timeout" });

@@ -27,7 +27,7 @@ import { SocketStream } from "../../system/io/socket-stream.ts";
 import { SystemClock } from "../../system/io/system-clock.ts";
 import { SystemCrypto } from "../../system/io/system-crypto.ts";
 import { SystemRandom } from "../../system/io/system-random.ts";
-import { pause, SystemTimers } from "../../system/io/system-timers.ts";
+import { pause, SystemTimers, ticks } from "../../system/io/system-timers.ts";
 import { LocalNode } from "../etcd/server/local-node.ts";
 import { CallStream } from "../port/call-stream.ts";
 import { libraryOn } from "../port/library.ts";
@@ -44,7 +44,7 @@ const SURPLUS_ALARM_MS = 60_000;
 /** How often a closed port tries to open. */
 const RETRY_MS = 2_000;
 /** How long a starting gateway waits for its port. */
-const RELEASE = { tries: 40, pauseMs: 100 };
+const RELEASE = { everyMs: 100, forMs: 4000 };
 
 const PORT_NAMES = { etcd: "the etcd port", http: "the HTTPS port" } as const;
 
@@ -194,8 +194,7 @@ async function openPort<Config extends ListenerConfig>(
     });
   };
   // The gateway of a killed node may still be closing its connections.
-  for (let left = RELEASE.tries; left > 0 && (await isInUse(config.listen)); left--)
-    await pause(RELEASE.pauseMs);
+  for await (const _ of ticks(RELEASE)) if (!(await isInUse(config.listen))) break;
   // At the node's start, a port that stays in use is a mistake in the settings, and ends the node.
   const clearance = await clearanceFor(name, config, context.setup.isRestart === true);
   if (clearance !== undefined) return serve(clearance);

@@ -142,6 +142,10 @@ export class SimulatedEnvironment implements Environment {
     this.#isOpen = false;
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
   #write(operations: readonly RowOperation[], onDropped: () => void): void {
     const file = this.#file;
     const before = this.#version();

@@ -142,12 +142,8 @@ export class Program {
   /** Runs `work` on a one-shot client with a single endpoint, as a shell script would. */
   async briefly<T>(work: (client: Client) => Promise<T>, principal?: string): Promise<T> {
     const endpoint = this.context.random.pick(this.context.present());
-    const client = new Client({ endpoints: [endpoint] }, this.seams(principal));
-    try {
-      return await work(client);
-    } finally {
-      client.close();
-    }
+    await using client = new Client({ endpoints: [endpoint] }, this.seams(principal));
+    return await work(client);
   }
 
   /** Runs `work` on a one-shot client that uses only this member, as an HTTP client does. */

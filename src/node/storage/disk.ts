@@ -95,7 +95,7 @@ export interface ReadTransaction {
  * Tables of rows in key order, with atomic commits. It has no checksums: a read may return damaged rows, miss intact
  * ones, or throw. A read without a transaction sees the latest commit, perhaps before that is durable.
  */
-export interface Environment {
+export interface Environment extends AsyncDisposable {
   readonly options: EnvironmentOptions;
   /** Returns a copy of the value. */
   get(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined;

@@ -61,27 +61,22 @@ export async function asOwner<T>(
   work: (path: string) => Promise<T>,
   owners?: Owners,
 ): Promise<T> {
-  const { path, end } = actAsOwner(directory, owners);
-  try {
-    // Some modules are loaded lazily.
-    demandReachable(fileURLToPath(import.meta.url));
-    return await work(path);
-  } finally {
-    end();
-  }
+  using acting = actAsOwner(directory, owners);
+  // Some modules are loaded lazily.
+  demandReachable(fileURLToPath(import.meta.url));
+  return await work(acting.path);
 }
 
 /** Creates a file, owned by the package user if its directory is. Nothing else runs under that identity. */
 export async function createFile(file: string, mode: number): Promise<FileHandle> {
   if (!isExposed(dirname(file))) return open(file, "wx", mode);
-  const { path, end } = actAsOwner(dirname(file), "packaged");
-  let made: number;
-  try {
-    made = openSync(join(path, basename(file)), "wx", mode);
-  } finally {
-    end();
-  }
-  return open(`${DESCRIPTORS}/${made}`, "w").finally(() => closeSync(made));
+  using made = createAsOwner(file, mode);
+  return await open(`${DESCRIPTORS}/${made.fd}`, "w");
+}
+
+function createAsOwner(file: string, mode: number): ReturnType<typeof closing> {
+  using acting = actAsOwner(dirname(file), "packaged");
+  return closing(openSync(join(acting.path, basename(file)), "wx", mode));
 }
 
 /** Like `asOwner`, but permanent and inherited by child processes. */
@@ -98,16 +93,16 @@ export function becomeOwner(directory: string): void {
 export function actAsOwner(
   directory: string,
   owners: Owners = "anybody",
-): { readonly path: string; end(): void } {
-  const unchanged = { path: directory, end: () => undefined };
+): { readonly path: string } & Disposable {
+  const unchanged = { path: directory, [Symbol.dispose]: () => undefined };
   if (!isRoot() || !isMainThread) return unchanged;
   const owner = ownerOf(resolve(directory), owners);
   if (owner.uid === 0 && owner.isExposed) return { ...unchanged, path: pinnedPath(owner, directory) };
   if (!isAmong(owner, owners) || !outranks(owner.uid) || isUsedByRoot(owner)) return unchanged;
   const end = takeIdentity(owner);
-  if (statsOf(owner.top) !== undefined) return { path: directory, end };
+  if (statsOf(owner.top) !== undefined) return { path: directory, [Symbol.dispose]: end };
   end();
-  return { path: pinnedPath(owner, directory), end: takeIdentity(owner) };
+  return { path: pinnedPath(owner, directory), [Symbol.dispose]: takeIdentity(owner) };
 }
 
 /** Replaces descriptor paths in a string with the original paths. */

@@ -1,6 +1,7 @@
 import { execFile, spawn } from "node:child_process";
-import { closeSync, constants, openSync } from "node:fs";
+import { constants, openSync } from "node:fs";
 import { join } from "node:path";
+import { closing } from "../../system/files/descriptors.ts";
 import { PACKAGE_ROOT } from "../../system/io/package-root.ts";
 import type { ProcessIdentity } from "../../system/processes/process-identity.ts";
 import { identify } from "../../system/processes/process-identity.ts";
@@ -35,21 +36,19 @@ export function startDaemon(
   user: { readonly uid?: number; readonly gid?: number } = {},
 ): ProcessIdentity {
   const { O_APPEND, O_CREAT, O_NOFOLLOW, O_WRONLY } = constants;
-  const descriptor = openSync(log, O_WRONLY | O_CREAT | O_APPEND | (user.uid === undefined ? 0 : O_NOFOLLOW));
-  try {
-    const child = spawn(process.execPath, [join(BIN, program), ...args], {
-      ...user,
-      detached: true,
-      stdio: ["ignore", "ignore", descriptor],
-      env: cleanEnvironment(),
-    });
-    child.unref();
-    const identity = child.pid === undefined ? undefined : identify(child.pid);
-    if (identity === undefined) throw new Error(`${program} could not be started; see ${log}`);
-    return identity;
-  } finally {
-    closeSync(descriptor);
-  }
+  using output = closing(
+    openSync(log, O_WRONLY | O_CREAT | O_APPEND | (user.uid === undefined ? 0 : O_NOFOLLOW)),
+  );
+  const child = spawn(process.execPath, [join(BIN, program), ...args], {
+    ...user,
+    detached: true,
+    stdio: ["ignore", "ignore", output.fd],
+    env: cleanEnvironment(),
+  });
+  child.unref();
+  const identity = child.pid === undefined ? undefined : identify(child.pid);
+  if (identity === undefined) throw new Error(`${program} could not be started; see ${log}`);
+  return identity;
 }
 
 /** Omits the caller's own node settings, which must not affect these nodes. */

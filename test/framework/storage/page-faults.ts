@@ -10,7 +10,7 @@ export async function pageFaults(dataDirectories: readonly string[]): Promise<st
   const paths: string[] = [];
   for (const root of dataDirectories) {
     const log = await readLogOffline(root, new SystemCrypto());
-    await log.close();
+    await log[Symbol.asyncDispose]();
     paths.push(join(root, LOG_DIRECTORY));
     for (const { group, stateNumber } of [log, ...log.others])
       paths.push(join(groupPath(root, group), stateDirectoryName(stateNumber)));

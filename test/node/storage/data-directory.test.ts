@@ -394,7 +394,7 @@ t.test("a stopped node's log is read without counting as a start", async (t) => 
   t.same(comparable(entries[16]), comparable(entryAt(17, pattern(5000, 16))));
   t.same(comparable(log.reader.read(slot(40))), comparable(entries[39]));
   t.equal(log.reader.read(slot(41)), undefined);
-  await log.close();
+  await log[Symbol.asyncDispose]();
   t.same(comparable((await readIdentity(path, crypto)).identity), comparable({ ...IDENTITY, startCount: 1 }));
   t.equal(await codeOf(t, readIdentity(scratch(t), crypto)), "missing");
   const storage = await open(path);

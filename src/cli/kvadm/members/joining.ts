@@ -23,7 +23,7 @@ import { joinPlan, newKeyPair } from "../../../node/settings/cluster-secrets.ts"
 import type { NodePlan } from "../../../node/settings/node-file.ts";
 import { systemLookup } from "../../../system/io/system-lookup.ts";
 import { SystemRandom } from "../../../system/io/system-random.ts";
-import { pause } from "../../../system/io/system-timers.ts";
+import { pause, ticks } from "../../../system/io/system-timers.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import { memberOfView } from "../../../tools/members/change.ts";
 import {
@@ -90,7 +90,6 @@ export class Joining {
    * and rejects if waiting cannot help.
    */
   async complete(): Promise<Joined | undefined> {
-    const endMs = performance.now() + this.#limitMs;
     // An unusable directory must fail at once, not when a quorum returns. One that another command holds can be waited for.
     try {
       const lock = await this.#directory.claim();
@@ -99,21 +98,22 @@ export class Joining {
     } catch (error) {
       if (!(error instanceof ProgramError && error.code === "in_use")) throw error;
     }
-    for (let shown = ""; !(await this.#directory.holdsNode()); await pause(RETRY_MS)) {
+    let shown = "";
+    for await (const _ of ticks({ everyMs: RETRY_MS, forMs: this.#limitMs })) {
+      if (await this.#directory.holdsNode()) {
+        await pause(OTHER_COMMAND_MS);
+        return undefined;
+      }
       const down = this.#down;
       const outcome = await this.#attempt().catch(obstacleOf);
       if (typeof outcome !== "string") return { plan: outcome, isReplacement: this.#isReplacement };
       // The attempt could not observe the member, which may therefore have run meanwhile.
       if (this.#down === down) this.#down = undefined;
-      if (performance.now() >= endMs) {
-        const message = `timed out while waiting: ${outcome}\nrepeat the command to continue`;
-        throw new ProgramError(message, { reason: "notApplied", code: "timeout" });
-      }
       if (outcome !== shown) print(this.#run, { note: `kvadm: waiting: ${outcome}\n` });
       shown = outcome;
     }
-    await pause(OTHER_COMMAND_MS);
-    return undefined;
+    const message = `timed out while waiting: ${shown}\nrepeat the command to continue`;
+    throw new ProgramError(message, { reason: "notApplied", code: "timeout" });
   }
 
   /** Returns the plan of the node that it has created, or what it is waiting for. */

@@ -27,29 +27,25 @@ export async function runShell(program: Program, run: Run): Promise<ExitCode> {
   const { args, terminal } = run;
   const file = args.optionalText("file");
   const timeout = args.optionalText("timeout");
-  const clients = new SharedClients();
-  try {
-    const environment = await environmentOf(run);
-    if (file === undefined && terminal.isInputTty && terminal.isOutputTty)
-      return await runPrompt({ program, terminal, clients, timeout, environment });
-    const isInputTaken = file === undefined || file === "-";
-    const options = { environment, isInputTaken, isQuiet: args.flag("quiet") };
-    const interpreter = new Interpreter({
-      program,
-      clients,
-      timeout,
-      terminal: new CapturedTerminal(terminal, options),
-    });
-    const pieces = isInputTaken ? terminal.input() : filePieces(file);
-    return await runScript(interpreter, textLines(decodedPieces(pieces), LINE_LENGTH_MAX), {
-      say: (text) =>
-        terminal.err(printable(text.startsWith("+ ") ? `${text}\n` : `${program.name}: ${text}\n`)),
-      keepGoing: args.flag("keep-going"),
-      echo: args.flag("echo"),
-    });
-  } finally {
-    clients.close();
-  }
+  using clients = new SharedClients();
+  const environment = await environmentOf(run);
+  if (file === undefined && terminal.isInputTty && terminal.isOutputTty)
+    return await runPrompt({ program, terminal, clients, timeout, environment });
+  const isInputTaken = file === undefined || file === "-";
+  const options = { environment, isInputTaken, isQuiet: args.flag("quiet") };
+  const interpreter = new Interpreter({
+    program,
+    clients,
+    timeout,
+    terminal: new CapturedTerminal(terminal, options),
+  });
+  const pieces = isInputTaken ? terminal.input() : filePieces(file);
+  return await runScript(interpreter, textLines(decodedPieces(pieces), LINE_LENGTH_MAX), {
+    say: (text) =>
+      terminal.err(printable(text.startsWith("+ ") ? `${text}\n` : `${program.name}: ${text}\n`)),
+    keepGoing: args.flag("keep-going"),
+    echo: args.flag("echo"),
+  });
 }
 
 /** Converts the global options to their environment variables. */

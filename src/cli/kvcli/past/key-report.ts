@@ -33,18 +33,15 @@ export class KeyReport {
   ): Promise<void> {
     this.#count = 0;
     this.#total = total;
-    try {
-      for await (const item of items) {
-        this.#count++;
-        const result = resultOf(item);
-        if (result === undefined) continue;
-        if (this.#run.terminal.isOutputTty) this.#progress.clear();
-        printResult(this.#run, result);
-        // Apply backpressure, so that a slow reader does not exhaust memory.
-        await this.#run.terminal.flushed();
-      }
-    } finally {
-      this.#progress.clear();
+    using _cleared = this.#progress;
+    for await (const item of items) {
+      this.#count++;
+      const result = resultOf(item);
+      if (result === undefined) continue;
+      if (this.#run.terminal.isOutputTty) this.#progress.clear();
+      printResult(this.#run, result);
+      // Apply backpressure, so that a slow reader does not exhaust memory.
+      await this.#run.terminal.flushed();
     }
   }
 }

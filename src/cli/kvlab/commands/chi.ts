@@ -51,24 +51,20 @@ async function chi(run: Run): Promise<Result> {
   if (page !== undefined && scripts.length > 1)
     throw usageError("--html shows one scenario: specify only one file");
   const openWorld = worldOf(run, page);
-  const ending = new CloseOnExit(run.terminal);
-  try {
-    let failed = 0;
-    for (const script of scripts) {
-      const { file, members } = script;
-      printResult(run, resultOf({ file, members }, `# ${file}: ${members.join(" ")}`));
-      await ending.use(openWorld(script), async (world) => {
-        if (await isBroken(run, script, world)) failed++;
-        if (page === undefined) return;
-        if (world instanceof ChiCluster) await readTraces(run, await world.traceFiles(), page.recording.add);
-        await page.write(file);
-      });
-    }
-    const status = failed === 0 ? EXIT_CODES.done : EXIT_CODES.negative;
-    return { ...resultOf({ files: scripts.length, failed }, summary(scripts.length, failed)), status };
-  } finally {
-    ending.release();
+  using ending = new CloseOnExit(run.terminal);
+  let failed = 0;
+  for (const script of scripts) {
+    const { file, members } = script;
+    printResult(run, resultOf({ file, members }, `# ${file}: ${members.join(" ")}`));
+    await ending.use(openWorld(script), async (world) => {
+      if (await isBroken(run, script, world)) failed++;
+      if (page === undefined) return;
+      if (world instanceof ChiCluster) await readTraces(run, await world.traceFiles(), page.recording.add);
+      await page.write(file);
+    });
   }
+  const status = failed === 0 ? EXIT_CODES.done : EXIT_CODES.negative;
+  return { ...resultOf({ files: scripts.length, failed }, summary(scripts.length, failed)), status };
 }
 
 type World = LabWorld | ChiCluster;
@@ -163,7 +159,7 @@ class CloseOnExit {
   };
 
   /** Restores default signal handling. */
-  readonly release = onSignals(END_SIGNALS, this.#onSignal);
+  readonly [Symbol.dispose] = onSignals(END_SIGNALS, this.#onSignal);
 
   constructor(terminal: Terminal) {
     terminal.whenOutputLost((status) => void this.#end(() => process.exit(status)));
@@ -191,7 +187,7 @@ class CloseOnExit {
     } catch {
       // The process exits even if opening or closing failed.
     }
-    this.release();
+    this[Symbol.dispose]();
     exit();
   }
 }

@@ -40,4 +40,8 @@ export class SharedClients {
     }
     this.#clients.clear();
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
 }

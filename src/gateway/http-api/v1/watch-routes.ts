@@ -158,7 +158,7 @@ async function polled(
   waitMs: number,
 ): Promise<Answer> {
   const changes: ChangeEvent[] = [];
-  const deadline = new PollDeadline(watch, timers, waitMs);
+  using deadline = new PollDeadline(watch, timers, waitMs);
   let lingers = false;
   let whole = 0;
   let position = Watch.cursorOf(watch);
@@ -180,8 +180,6 @@ async function polled(
     if (hasCode(error, "too_large") && changes.length > 0) {
       if (whole === 0) [whole, position] = [changes.length, Watch.cursorOf(watch)];
     } else if (!isReady || !(error instanceof KvdError && error.failure.retryable)) throw error;
-  } finally {
-    deadline.cancel();
   }
   const events = changes.slice(0, whole).map((change) => watchedFields(change, withPrevious));
   const cursor = formatCursor(position);
@@ -224,7 +222,7 @@ class PollDeadline {
     if (this.isDue && !(this.#waitsForGroups && Watch.awaitsFirstPages(this.#watch))) this.#watch.close();
   }
 
-  cancel(): void {
+  [Symbol.dispose](): void {
     this.#timer.cancel();
     this.#groupsTimer.cancel();
   }

@@ -1,6 +1,7 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { equalBytes } from "../../../core/base/bytes.ts";
+import { closing } from "../../../system/files/descriptors.ts";
 import { DataDirectoryError, fileSystemError, hasCode } from "../directory/data-directory-error.ts";
 import { PAGE_BYTES, PAGE_HEADER_BYTES, type PageCensus, type RowCheck } from "../disk.ts";
 import { DATA_FILE } from "../format/schema.ts";
@@ -85,11 +86,8 @@ export function withTrees<Result>(
   use: (file: TreeFile, trees: LmdbMeta["trees"]) => Result,
 ): Result {
   const { file, trees } = openTrees(directory);
-  try {
-    return use(file, trees);
-  } finally {
-    closeSync(file.file);
-  }
+  using _descriptor = closing(file.file);
+  return use(file, trees);
 }
 
 /** The caller closes the file. Throws as `withTrees` does. */

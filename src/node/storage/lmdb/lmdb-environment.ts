@@ -283,6 +283,10 @@ export class LmdbEnvironment implements Environment {
     for (const [name, database] of allDbs) if (own.has(database)) allDbs.delete(name);
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
   #write(
     operations: Iterable<RowOperation>,
     append: (table: Table, key: Uint8Array, value: Uint8Array) => void,

@@ -16,14 +16,10 @@ export function withRoomToOpen<T>(
   mapBytes: number,
   open: (path: string) => T,
 ): T {
-  const acting = options.mode === "read" ? actAsOwner(options.path) : undefined;
+  using acting = options.mode === "read" ? actAsOwner(options.path) : undefined;
   const { path } = acting ?? options;
-  try {
-    demandRoomToOpen({ ...options, path }, mapBytes);
-    return open(path);
-  } finally {
-    acting?.end();
-  }
+  demandRoomToOpen({ ...options, path }, mapBytes);
+  return open(path);
 }
 
 /**

@@ -31,10 +31,9 @@ export interface GroupLog {
 }
 
 /** The root group's log, with those of the node's other groups. */
-export interface OfflineLog extends GroupLog {
+export interface OfflineLog extends GroupLog, AsyncDisposable {
   readonly format: number;
   readonly others: readonly GroupLog[];
-  close(): Promise<void>;
 }
 
 /**
@@ -54,7 +53,7 @@ export async function readLogOffline(
     ...groupLog(log, ROOT_GROUP, crypto),
     format: log.format,
     others: others.map((group) => groupLog(log, group, crypto)),
-    close: () => log.environment.close(),
+    [Symbol.asyncDispose]: () => log.environment.close(),
   };
 }
 
@@ -85,7 +84,6 @@ export async function readIdentity(
   directory: string,
   crypto: Crypto,
 ): Promise<{ readonly identity: Identity; readonly membership: Membership }> {
-  const log = await readLogOffline(directory, crypto);
-  await log.close();
+  await using log = await readLogOffline(directory, crypto);
   return { identity: log.identity, membership: log.recovered.membership.membership };
 }

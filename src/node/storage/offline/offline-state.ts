@@ -87,10 +87,6 @@ async function whileOpen<Result>(
   read: (environment: Environment, pages: PageCensus) => Result,
 ): Promise<Result> {
   const pages = checkLmdbFile(path);
-  const environment = SYSTEM_DISK.openEnvironment({ path, tables, mode: "read" });
-  try {
-    return read(environment, pages);
-  } finally {
-    await environment.close();
-  }
+  await using environment = SYSTEM_DISK.openEnvironment({ path, tables, mode: "read" });
+  return read(environment, pages);
 }

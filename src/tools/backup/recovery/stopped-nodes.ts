@@ -39,50 +39,38 @@ export interface StoppedNode {
   readonly faults: readonly string[];
 }
 
-export interface StoppedNodes {
+export interface StoppedNodes extends AsyncDisposable {
   /** The root group at each node. */
   readonly survivors: readonly StoppedNode[];
   /** The other groups at each node. */
   readonly replicas: readonly StoppedNode[];
-  close(): Promise<void>;
 }
 
 /** Opens all directories or none. Rejects with ProgramError. */
 export async function openStoppedNodes(paths: readonly string[], crypto: Crypto): Promise<StoppedNodes> {
-  const closing: (() => Promise<void>)[] = [];
-  const close = async (): Promise<void> => {
-    for (const one of closing.splice(0)) await one();
-  };
+  await using opened = new AsyncDisposableStack();
   try {
     const survivors: StoppedNode[] = [];
     const replicas: StoppedNode[] = [];
     for (const path of paths.map((one) => resolve(one))) {
-      const log = await openLog(path, crypto, closing);
+      const log = await openLog(path, crypto, opened);
       const survivor = await survivorOf(path, log, crypto);
       for (const other of survivors) requireOneCluster(other, survivor);
       survivors.push(survivor);
       for (const other of log.others) replicas.push(await survivorOf(path, other, crypto));
     }
-    return { survivors, replicas, close };
+    return Object.assign(opened.move(), { survivors, replicas });
   } catch (error) {
-    await close();
     throw problemOf(error);
   }
 }
 
-async function openLog(
-  path: string,
-  crypto: Crypto,
-  closing: (() => Promise<void>)[],
-): Promise<SalvagedLogs> {
+async function openLog(path: string, crypto: Crypto, opened: AsyncDisposableStack): Promise<SalvagedLogs> {
   // This explains a missing or unreadable directory better than the lock would.
   listDirectory(path, SYSTEM_FILES);
-  const lock = await DirectoryLock.takeUnwritten(path);
-  closing.push(() => lock.release());
+  opened.use(await DirectoryLock.takeUnwritten(path));
   try {
-    const log = await readLogOffline(path, crypto, "salvage");
-    closing.push(() => log.close());
-    return log;
+    return opened.use(await readLogOffline(path, crypto, "salvage"));
   } catch (error) {
     const substitute = isLostLog(error) ? await substituteLogs(path, crypto) : undefined;
     if (substitute === undefined) throw error;

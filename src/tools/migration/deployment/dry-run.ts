@@ -161,7 +161,7 @@ async function liveFile(
     }
   }
   for (let attempts = 1; ; attempts++) {
-    const original = await openEtcdFile(path);
+    await using original = await openEtcdFile(path);
     const copy = await receiveEtcdFile(createReadStream(path, { signal: job.signal }), directory);
     try {
       await original.demandUnchanged?.();
@@ -169,8 +169,6 @@ async function liveFile(
     } catch (error) {
       await copy.close();
       if (attempts === ATTEMPTS) throw refusal ?? error;
-    } finally {
-      await original.close();
     }
     await pause(RETRY_MS * Math.random(), job.signal);
   }

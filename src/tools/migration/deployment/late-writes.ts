@@ -52,35 +52,28 @@ function changesAccess(operation: Operation): boolean {
 }
 
 async function* loggedOperations(directory: string, from: number): AsyncGenerator<Operation> {
-  const log = await readLogOffline(directory, new SystemCrypto()).catch(() => undefined);
-  try {
-    for (const { slot, value } of log?.entries() ?? []) {
-      const batch = slot >= from && value.kind === "batch" ? decodeBatch(value.bytes) : "";
-      if (typeof batch !== "string") for (const { operation } of batch.commands) yield operation;
-    }
-  } finally {
-    await log?.close();
+  await using log = await readLogOffline(directory, new SystemCrypto()).catch(() => undefined);
+  for (const { slot, value } of log?.entries() ?? []) {
+    const batch = slot >= from && value.kind === "batch" ? decodeBatch(value.bytes) : "";
+    if (typeof batch !== "string") for (const { operation } of batch.commands) yield operation;
   }
 }
 
 async function replay(directory: string, job: Job): Promise<Pick<Checked, "revision" | "access">> {
-  const { survivors, close } = await openStoppedNodes([directory], new SystemCrypto());
+  await using nodes = await openStoppedNodes([directory], new SystemCrypto());
+  const { survivors } = nodes;
   const fatal = (reason: string): never => {
     throw localError("file", reason);
   };
-  try {
-    return await withScratch(directory, async (scratch) => {
-      const file = join(scratch, "replayed");
-      const { manifest } = await writeBestPath(planRecovery(survivors), file, {
-        ...job,
-        mayReplace: false,
-        fatal,
-      });
-      return { revision: manifest.machine.revision, access: await accessDigestIn(file) };
+  return await withScratch(directory, async (scratch) => {
+    const file = join(scratch, "replayed");
+    const { manifest } = await writeBestPath(planRecovery(survivors), file, {
+      ...job,
+      mayReplace: false,
+      fatal,
     });
-  } finally {
-    await close();
-  }
+    return { revision: manifest.machine.revision, access: await accessDigestIn(file) };
+  });
 }
 
 async function accessDigestIn(snapshotFile: string): Promise<string> {

@@ -5,7 +5,7 @@ import { closeSync, fstatSync, mkdirSync, openSync, statSync } from "node:fs";
 import { ProgramError } from "../../../core/base/program-error.ts";
 import { local } from "../../../system/files/whole-file.ts";
 import { tryLock } from "../../../system/io/kernel/file-lock.ts";
-import { pause } from "../../../system/io/system-timers.ts";
+import { ticks } from "../../../system/io/system-timers.ts";
 import { showDuration } from "../../../system/text/duration.ts";
 import { type Migration, removeEmpty } from "./machine.ts";
 
@@ -18,9 +18,9 @@ export async function withMachineLock<Value>(
 ): Promise<Value> {
   const directory = machine.services.settingsDirectory;
   const obstacle = "another kvadm migrate is running on this machine";
-  const endMs = performance.now() + waitMsMax;
   let made: string | undefined;
-  for (let attempt = 0; ; attempt++) {
+  let isWaiting = false;
+  for await (const _ of ticks({ everyMs: LOOK_EVERY_MS, forMs: waitMsMax, signal: job.signal })) {
     const descriptor = await local(directory, async () => {
       made = mkdirSync(directory, { recursive: true, mode: 0o700 }) ?? made;
       return lockDirectory(directory);
@@ -30,13 +30,11 @@ export async function withMachineLock<Value>(
         if (made !== undefined) await removeEmpty(directory, made);
         closeSync(descriptor);
       });
-    if (performance.now() >= endMs) {
-      const message = `after ${showDuration(waitMsMax)}, ${obstacle}, so nothing was changed: let it finish or interrupt it, and repeat this command`;
-      throw new ProgramError(message, { reason: "notApplied", code: "timeout" });
-    }
-    if (attempt === 0) say(`waiting: ${obstacle}`);
-    await pause(LOOK_EVERY_MS, job.signal);
+    if (!isWaiting) say(`waiting: ${obstacle}`);
+    isWaiting = true;
   }
+  const message = `after ${showDuration(waitMsMax)}, ${obstacle}, so nothing was changed: let it finish or interrupt it, and repeat this command`;
+  throw new ProgramError(message, { reason: "notApplied", code: "timeout" });
 }
 
 /** Undefined if another command holds the lock, or has just removed the directory. */

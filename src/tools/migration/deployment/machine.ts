@@ -128,8 +128,7 @@ export class Machine {
 
   /** Whether the node's log is non-empty. Undefined if the log is missing or unreadable. */
   async hasAccepted(): Promise<boolean | undefined> {
-    const log = await readLogOffline(this.dataDirectory(), new SystemCrypto()).catch(() => undefined);
-    await log?.close();
+    await using log = await readLogOffline(this.dataDirectory(), new SystemCrypto()).catch(() => undefined);
     return log && log.recovered.end > FIRST_SLOT;
   }
 

@@ -2,6 +2,7 @@ import { closeSync, existsSync, openSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
 import { hinted, localError, ProgramError } from "../../../core/base/program-error.ts";
+import { closing } from "../../../system/files/descriptors.ts";
 import { tryLock } from "../../../system/io/kernel/file-lock.ts";
 import { BoltReader, type ReadableFile } from "../bolt/bolt-reader.ts";
 import { openEtcdFile } from "../snapshot/etcd-file.ts";
@@ -42,8 +43,8 @@ export const databasePath = ({ data_dir }: Directories): string => join(data_dir
 export const logPath = ({ data_dir, wal_dir }: Directories): string =>
   wal_dir ?? join(data_dir, "member/wal");
 
-/** Acquires etcd's file lock and returns a function that releases it. Undefined if etcd is running. */
-export function lockDatabase(member: Directories): (() => void) | undefined {
+/** Acquires etcd's file lock. Undefined if etcd is running. */
+export function lockDatabase(member: Directories): Disposable | undefined {
   const path = databasePath(member);
   let descriptor: number;
   try {
@@ -54,16 +55,15 @@ export function lockDatabase(member: Directories): (() => void) | undefined {
     const error = localError("file", `cannot read etcd's file '${path}': ${code}; ${advice}`, cause);
     throw code === "ENOENT" ? hinted("etcdConfig", error) : error;
   }
-  if (tryLock(descriptor)) return () => closeSync(descriptor);
+  if (tryLock(descriptor)) return closing(descriptor);
   closeSync(descriptor);
   return undefined;
 }
 
 /** Whether the member's data is on this machine and no etcd has it open. */
 export function isStopped(member: Directories): boolean {
-  const unlock = existsSync(databasePath(member)) ? lockDatabase(member) : undefined;
-  unlock?.();
-  return unlock !== undefined;
+  using lock = existsSync(databasePath(member)) ? lockDatabase(member) : undefined;
+  return lock !== undefined;
 }
 
 /**
@@ -77,12 +77,9 @@ export type LogOwner = ReturnType<typeof ownerOfLog>;
 
 /** Throws SnapshotFileError. */
 export function ownerOfSegment(path: string): LogOwner {
-  const [descriptor, start] = [openSync(path, "r"), Buffer.alloc(LOG_START_BYTES)];
-  try {
-    readSync(descriptor, start);
-  } finally {
-    closeSync(descriptor);
-  }
+  using segment = closing(openSync(path, "r"));
+  const start = Buffer.alloc(LOG_START_BYTES);
+  readSync(segment.fd, start);
   return ownerOfLog(start);
 }
 
@@ -131,17 +128,13 @@ export async function offerOf(
   plan: Plan,
   member: PlannedMember,
 ): Promise<{ readonly offer: Offer; readonly log: Buffer }> {
-  const file = await openEtcdFile(databasePath(member));
-  try {
-    demandPlanned(plan, member, file);
-    const raftIndex = raftIndexOf(file);
-    const entries = entriesAbove(raftIndex, logPath(member));
-    const { index: logIndex = raftIndex, term: logTerm = 0 } = entries.at(-1) ?? {};
-    const rows = entries.map(({ index, term, request }) => [index, term, request.toString("base64")]);
-    return { offer: { raftIndex, logIndex, logTerm }, log: Buffer.from(JSON.stringify(rows)) };
-  } finally {
-    await file.close();
-  }
+  await using file = await openEtcdFile(databasePath(member));
+  demandPlanned(plan, member, file);
+  const raftIndex = raftIndexOf(file);
+  const entries = entriesAbove(raftIndex, logPath(member));
+  const { index: logIndex = raftIndex, term: logTerm = 0 } = entries.at(-1) ?? {};
+  const rows = entries.map(({ index, term, request }) => [index, term, request.toString("base64")]);
+  return { offer: { raftIndex, logIndex, logTerm }, log: Buffer.from(JSON.stringify(rows)) };
 }
 
 export function raftIndexOf(file: ReadableFile): number {

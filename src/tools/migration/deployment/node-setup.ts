@@ -76,7 +76,7 @@ export async function prepare(
     );
   if (machine.services.isConfined && directory !== machine.services.dataDirectory)
     await demandWritable(directory);
-  lockDatabase(member)?.();
+  lockDatabase(member)?.[Symbol.dispose]();
   const neededBytes = SPACE_FACTOR * statSync(databasePath(member)).size;
   if (diskSpace(nearestDirectory(directory)).freeBytes < neededBytes) {
     const message = `the migration needs ${formatBytes(neededBytes)} of free space for '${directory}': free up space, or defragment etcd`;

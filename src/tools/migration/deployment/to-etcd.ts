@@ -27,7 +27,7 @@ import {
 import { withMachineLock } from "./machine-lock.ts";
 import { Meeting, meetingOf } from "./meeting.ts";
 import { replaceMemberData } from "./member-data.ts";
-import { databasePath, lockDatabase } from "./member-file.ts";
+import { databasePath, isStopped } from "./member-file.ts";
 import { flagsOf, renamed } from "./member-setup.ts";
 import { type OwnEtcd, ownEtcd, unclearError } from "./own-etcd.ts";
 import { endpointOf, type Plan, type PlannedMember, peerAddress } from "./plan-file.ts";
@@ -79,12 +79,8 @@ async function rollBack(migration: Migration, { tool, isDryRun, force }: BackOpt
   const restorer = hasReturned ? undefined : await restorerOf(tool);
   const journal = begun !== undefined && "open" in begun ? begun : await returningOf(migration, begun, force);
   const { member, members } = journal;
-  if (journal.stage === "closed" && existsSync(databasePath(member))) {
-    const unlock = lockDatabase(member);
-    if (unlock === undefined)
-      throw unsafe("etcd_runs", "etcd is running on this machine, with its old data: stop it first");
-    unlock();
-  }
+  if (journal.stage === "closed" && existsSync(databasePath(member)) && !isStopped(member))
+    throw unsafe("etcd_runs", "etcd is running on this machine, with its old data: stop it first");
   const path = machine.fileForEtcd();
   const saver = present(members[0], "a cluster has a member").name;
   const saves = saver === member.name;
@@ -409,8 +405,8 @@ async function restore(
   { member, members }: Pick<Returning, "member" | "members">,
   { restorer, path }: { readonly restorer: string; readonly path: string },
 ): Promise<void> {
-  const file = await openEtcdFile(path);
-  const hash = await verifiedHash(file, job).finally(() => file.close());
+  await using file = await openEtcdFile(path);
+  const hash = await verifiedHash(file, job);
   job.onProgress(undefined, "creating etcd's data directory");
   await replaceMemberData(member, (fresh) =>
     execute(

@@ -73,11 +73,8 @@ async function migrate(migration: Migration, mode: Mode): Promise<Migrated> {
     const { member } = journal;
     if (mode === "dry-run") return { member };
     if (journal.stage === "moved") return finish(migration, journal);
-    return meet(
-      migration,
-      journal,
-      await lockStopped(migration, { member, unit: plan.unit }, mode === "wait"),
-    );
+    using _lock = await lockStopped(migration, { member, unit: plan.unit }, mode === "wait");
+    return await meet(migration, journal);
   }
   const check = async () => {
     const own = await ownOf(migration);
@@ -99,12 +96,9 @@ async function migrate(migration: Migration, mode: Mode): Promise<Migrated> {
   if (rehearsed !== undefined) return { member, rehearsed };
   // The wait may have been long.
   if (isRehearsing) [own, prepared] = await check();
-  const unlock = await lockStopped(migration, own, mode === "wait");
-  await demandLastProcess(migration, own, wasWatched).catch((error: unknown) => {
-    unlock();
-    throw error;
-  });
-  return meet(migration, prepared, unlock);
+  using _lock = await lockStopped(migration, own, mode === "wait");
+  await demandLastProcess(migration, own, wasWatched);
+  return await meet(migration, prepared);
 }
 
 async function recordedDryRun(
@@ -164,8 +158,8 @@ async function rehearseUntilStop(
   }
 }
 
-/** `unlock` releases the member's file. */
-async function meet(migration: Migration, next: Prepared | Started, unlock: () => void): Promise<Migrated> {
+/** The caller holds the lock of the member's file. */
+async function meet(migration: Migration, next: Prepared | Started): Promise<Migrated> {
   const { plan, machine } = migration;
   const { member } = next;
   try {
@@ -192,8 +186,6 @@ async function meet(migration: Migration, next: Prepared | Started, unlock: () =
         ? "nothing was changed here; etcd can start again, unless a machine needs kvadm migrate abort"
         : "repeat this command on all machines, or run kvadm migrate abort on all and start etcd again";
     throw withAdvice(error, advice);
-  } finally {
-    unlock();
   }
 }
 
@@ -234,11 +226,11 @@ function resumable({
 }
 
 /** Locks the member's file once etcd has exited and will not be restarted. */
-async function lockStopped(migration: Migration, place: Place, waits: boolean): Promise<() => void> {
+async function lockStopped(migration: Migration, place: Place, waits: boolean): Promise<Disposable> {
   for (; ; await pause(LOOK_EVERY_MS, migration.job.signal)) {
     const starter = await starterOf(migration, place);
-    const unlock = starter === undefined ? lockDatabase(place.member) : undefined;
-    if (unlock !== undefined) return unlock;
+    const lock = starter === undefined ? lockDatabase(place.member) : undefined;
+    if (lock !== undefined) return lock;
     const why = starter
       ? `${starter.what}: ${starter.remedy}`
       : "etcd is running on this machine: stop it with SIGTERM";

@@ -16,7 +16,7 @@ export interface EtcdFile extends ReadableFile {
   close(): Promise<void>;
 }
 
-export async function openEtcdFile(path: string): Promise<EtcdFile> {
+export async function openEtcdFile(path: string): Promise<EtcdFile & AsyncDisposable> {
   const handle = await open(path);
   const { size, mtimeMs } = await handle.stat();
   return {
@@ -30,6 +30,7 @@ export async function openEtcdFile(path: string): Promise<EtcdFile> {
       );
     },
     close: () => handle.close(),
+    [Symbol.asyncDispose]: () => handle.close(),
   };
 }
 

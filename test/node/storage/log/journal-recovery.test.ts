@@ -53,7 +53,7 @@ t.test("a start and an offline reader find the commits that only the journal has
     comparable([entryAt(1, pattern(300, 1)), entryAt(2, pattern(300, 2))]),
   );
   t.same(comparable(log.reader.read(slot(1))), comparable(entryAt(1, pattern(300, 1))));
-  await log.close();
+  await log[Symbol.asyncDispose]();
   t.match(await started(path), WHOLE);
   t.match(await started(path), WHOLE);
 });
@@ -121,7 +121,7 @@ t.test("the file keeps a commit that passes its end", async (t) => {
   t.ok(readFileSync(journalOf(path)).subarray(0, 4096).includes(tail));
   const log = await readLogOffline(path, crypto);
   t.match(log.recovered, { end: last + 1, damaged: { length: 0 } });
-  await log.close();
+  await log[Symbol.asyncDispose]();
   await storage.close();
 });
 

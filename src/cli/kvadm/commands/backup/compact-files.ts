@@ -2,7 +2,7 @@ import { ProgramError } from "../../../../core/base/program-error.ts";
 import { DEFRAGMENT_LIMITED, defragmentationOf, diskUseOf } from "../../../../core/wire/disk-metrics.ts";
 import type { HistoryReport } from "../../../../core/wire/history-report.ts";
 import type { NodeStatus } from "../../../../core/wire/status-messages.ts";
-import { pause } from "../../../../system/io/system-timers.ts";
+import { ticks } from "../../../../system/io/system-timers.ts";
 import type { AskedGroup } from "../../../../tools/monitor/group-poll.ts";
 import type { PolledMember } from "../../../../tools/monitor/poll.ts";
 import { formatBytes } from "../../../../tools/monitor/status-table.ts";
@@ -139,11 +139,12 @@ async function compactNode(
   return Promise.all(
     logs.map(async (log, index) => {
       const wanted = belows[index - 1] ?? below;
-      for (; ; await pause(POLL_MS)) {
-        const after = await log.operator.status(log.address, limits);
-        if (after.firstKept >= wanted || performance.now() >= untilMs)
-          return { ...log, after, below: wanted };
+      let after = status;
+      for await (const _ of ticks({ everyMs: POLL_MS, forMs: untilMs - performance.now() })) {
+        after = await log.operator.status(log.address, limits);
+        if (after.firstKept >= wanted) break;
       }
+      return { ...log, after, below: wanted };
     }),
   );
 }

@@ -184,16 +184,17 @@ async function riskOfExit(
   name: string,
 ): Promise<string | undefined> {
   const untilMs = Math.min(performance.now() + RECOVERY_MS, endMs ?? Number.POSITIVE_INFINITY);
-  for (;;) {
+  let lastRisk: string | undefined;
+  for await (const _ of ticks({ everyMs: POLL_MS, forMs: untilMs - performance.now() })) {
     const { members, verdict, risk } = await checkStop(client, [name], timeoutOf(run));
     if (alarmsOf(members).some(({ kind, member }) => kind === "files_lost" && member === name))
       return `it ${CONDITIONS.files_lost}`;
     if (verdict.state === "healthy" || verdict.writeOutage !== undefined || votersOf(members).length < 3)
       return undefined;
-    if (risk === undefined || skipped.size > 0 || !members.every(isRunning) || performance.now() >= untilMs)
-      return risk;
-    await pause(POLL_MS);
+    if (risk === undefined || skipped.size > 0 || !members.every(isRunning)) return risk;
+    lastRisk = risk;
   }
+  return lastRisk;
 }
 
 /** Waits until a member has restarted, found a leader and recovered its state. */

@@ -82,26 +82,22 @@ async function inspect(run: Run): Promise<Result> {
   if (!isLog && (run.args.optionalText("from") ?? run.args.optionalText("limit")) !== undefined)
     throw usageError("--from and --limit require --log");
   const id = groupOption(run);
-  const home = await open(path);
-  try {
-    const log = [home, ...home.others].find(({ group }) => group === id);
-    if (log === undefined) throw usageError(`${path} has no group ${id}: omit --group to list its groups`);
-    if (isLog) {
-      return {
-        ...slotsResult(run, slotsOf(log, from, limit)),
-        status: log.recovered.damaged.length === 0 ? EXIT_CODES.done : EXIT_CODES.unhealthy,
-      };
-    }
-    const own = await readGroup(path, log);
-    const others: Directory[] = [];
-    for (const other of log === home ? home.others : []) others.push(await readGroup(path, other));
+  await using home = await open(path);
+  const log = [home, ...home.others].find(({ group }) => group === id);
+  if (log === undefined) throw usageError(`${path} has no group ${id}: omit --group to list its groups`);
+  if (isLog) {
     return {
-      ...directoryResult(path, { ...own, membership: membershipOf(log, home), format: home.format }, others),
-      status: [own, ...others].every(isWell) ? EXIT_CODES.done : EXIT_CODES.unhealthy,
+      ...slotsResult(run, slotsOf(log, from, limit)),
+      status: log.recovered.damaged.length === 0 ? EXIT_CODES.done : EXIT_CODES.unhealthy,
     };
-  } finally {
-    await home.close();
   }
+  const own = await readGroup(path, log);
+  const others: Directory[] = [];
+  for (const other of log === home ? home.others : []) others.push(await readGroup(path, other));
+  return {
+    ...directoryResult(path, { ...own, membership: membershipOf(log, home), format: home.format }, others),
+    status: [own, ...others].every(isWell) ? EXIT_CODES.done : EXIT_CODES.unhealthy,
+  };
 }
 
 async function readGroup(root: string, log: GroupLog): Promise<Directory> {

@@ -71,7 +71,8 @@ async function recover(run: Run): Promise<Result | ExitCode> {
   if (file === "-") throw usageError("--out requires a file name: standard output is used for the plan");
   if (file !== undefined) refuseRemote(file, "--out");
   requireEngine();
-  const { survivors, replicas, close } = await openStoppedNodes(args.texts("data-dirs"), new SystemCrypto());
+  await using nodes = await openStoppedNodes(args.texts("data-dirs"), new SystemCrypto());
+  const { survivors, replicas } = nodes;
   try {
     const plan = planRecovery(survivors);
     const [best] = plan.paths;
@@ -92,8 +93,6 @@ async function recover(run: Run): Promise<Result | ExitCode> {
     return resultOf(recovery, await writtenOf(file, manifest));
   } catch (error) {
     throw contradictionOf(error, survivors);
-  } finally {
-    await close();
   }
 }
 
