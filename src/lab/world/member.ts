@@ -178,6 +178,7 @@ export class Member {
     return this.#node;
   }
 
+  /** Undefined while the process is down or has not opened its disk yet. */
   status(): NodeStatus | undefined {
     return this.#node?.status();
   }

@@ -27,8 +27,7 @@ function control(mutants: readonly Mutant[]): Mutant {
 
 /** Whether `wide` runs every seed of `narrow`, and later ones too. */
 function hasMoreSeeds(wide: Detector, narrow: Detector): boolean {
-  if (!("seeds" in wide && "seeds" in narrow) || wide.kind !== narrow.kind) return false;
-  return (wide.first ?? 1) <= (narrow.first ?? 1) && wide.seeds > narrow.seeds;
+  return "seeds" in wide && "seeds" in narrow && wide.kind === narrow.kind && wide.seeds > narrow.seeds;
 }
 
 async function examine(mutant: Mutant): Promise<Case> {

@@ -50,13 +50,13 @@ function detect(
 
 async function huntInSwarm(
   mutant: string,
-  { kind, seeds, first = 1 }: Extract<Detector, { seeds: number }>,
+  { kind, seeds }: Extract<Detector, { seeds: number }>,
   onSeed?: OnSeed,
 ): Promise<Pick<Hunt, "finding" | "effort">> {
   let ran = 0;
   let failure: string | undefined;
   const program = beside("seeds.js");
-  const end = await run(mutant, [program, String(first), String(seeds), kind], (line) => {
+  const end = await run(mutant, [program, String(seeds), kind], (line) => {
     const result = JSON.parse(line) as { readonly seed: number; readonly failure?: string };
     ran = result.seed;
     failure = result.failure;

@@ -2,11 +2,10 @@ import { unreachable } from "../../../src/core/base/assert.ts";
 
 /** A way to notice a mutant. */
 export type Detector =
-  /** Seeds `first` (or 1) to `seeds` of the swarm, or only their storage trials. */
+  /** Seeds 1 to `seeds` of the swarm, or only their storage trials. */
   | {
       readonly kind: "swarm" | "shard-swarm" | "storage-trial";
       readonly seeds: number;
-      readonly first?: number;
     }
   /** An exhaustive search of a small instance. */
   | { readonly kind: "explore"; readonly scenario: string }
