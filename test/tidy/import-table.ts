@@ -234,6 +234,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   dev: {
     parts: ["base", "client", "io", "processes"],
+    files: ["src/system/files/descriptors.ts"],
     outside: [
       "node:child_process",
       "node:fs",
