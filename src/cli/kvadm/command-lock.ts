@@ -71,14 +71,13 @@ async function acquire(run: Run, client: Client, subject: string): Promise<HeldL
   let isWaiting = false;
   const obstacle = `another kvadm command is changing ${subject}`;
   for await (const _ of ticks({ everyMs: POLL_MS, forMs: timeLimitOf(run) ?? WAIT_MS })) {
-    const leaseId = RESERVATION_LEASES.first + hash.readUInt32BE();
     try {
-      const { lease } = await client.lease(leaseId);
-      if (lease === undefined) return await grant(client, leaseId);
-      // A user may choose any lease ID. That must not block an admin, so all commands move on to the same next one.
-      if (lease.owner !== undefined || lease.ttlMs !== TTL_MS) {
-        hash = createHash("sha256").update(hash).digest();
-        continue;
+      for (; ; hash = createHash("sha256").update(hash).digest()) {
+        const leaseId = RESERVATION_LEASES.first + hash.readUInt32BE();
+        const { lease } = await client.lease(leaseId);
+        if (lease === undefined) return await grant(client, leaseId);
+        // A user may choose any lease ID. That must not block an admin, so all commands move on to the same next one.
+        if (lease.owner === undefined && lease.ttlMs === TTL_MS) break;
       }
     } catch (error) {
       if (hasCode(error, "forbidden") || hasCode(error, "no_space")) return undefined;

@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import { open, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { DESCRIPTORS } from "../../../system/files/descriptors.ts";
+import { closing, DESCRIPTORS } from "../../../system/files/descriptors.ts";
 import { diskSpace } from "../../../system/io/disk-space.ts";
 import type { Files, SectorFile } from "../disk.ts";
 import { isOutOfSpace } from "./data-directory-error.ts";
@@ -46,12 +46,8 @@ export const SYSTEM_FILES: Files = {
 };
 
 function withFile(path: string, flags: number, use: (file: number) => void): void {
-  const file = fs.openSync(path, flags, 0o600);
-  try {
-    use(file);
-  } finally {
-    fs.closeSync(file);
-  }
+  using file = closing(fs.openSync(path, flags, 0o600));
+  use(file.fd);
 }
 
 function sectorFile(file: number): SectorFile {

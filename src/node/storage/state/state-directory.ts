@@ -205,14 +205,12 @@ export async function createStateDirectory(
   const path = join(dataDirectory, stateDirectoryName(number));
   disk.remove(path);
   disk.makeDirectory(path);
-  const environment = await disk.createEnvironment(path, STATE_TABLES);
-  try {
+  {
+    await using environment = await disk.createEnvironment(path, STATE_TABLES);
     environment.useFormat?.(formatOf(initialState.mark.machine));
     await writeRows(environment, path, initialState);
     refuseMiscounted(environment, initialState.mark);
     await commitNew(environment, path, markOperations({ crypto, identity }, initialState.mark));
-  } finally {
-    await environment.close();
   }
   for (const made of [join(path, DATA_FILE), path, dataDirectory]) await disk.syncInBackground(made);
 }

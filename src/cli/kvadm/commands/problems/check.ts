@@ -226,25 +226,23 @@ async function settle(
   { id, operator, members }: AskedGroup,
   endMs: number,
 ): Promise<readonly MemberHash[]> {
-  const progress = new ProgressLine(run.terminal, () => performance.now());
+  using progress = new ProgressLine(run.terminal, () => performance.now());
   const ask = (at: Slot): Promise<readonly MemberHash[]> =>
     Promise.all(members.map((member) => askOne(run, operator, { member, at })));
   let at = newest(await ask(slot(0)));
-  for (;;) {
-    const asked = await ask(at);
+  let asked: readonly MemberHash[] = [];
+  for await (const _ of ticks({ everyMs: POLL_MS, forMs: endMs - performance.now() })) {
+    asked = await ask(at);
     const waiting = asked.filter(({ answer }) => answer !== undefined && answer.state === undefined);
-    if (waiting.length === 0 || performance.now() >= endMs) {
-      progress.clear();
-      return asked;
-    }
+    if (waiting.length === 0) break;
     const isForgotten = waiting.some(({ answer }) => answer !== undefined && answer.watermark >= at);
     if (isForgotten) at = newest(asked);
     progress.show(
       undefined,
       `waiting for ${waiting.map(({ member }) => member.name).join(", ")} at slot ${at} of ${groupName(id)}`,
     );
-    await pause(POLL_MS);
   }
+  return asked;
 }
 
 function newest(asked: readonly MemberHash[]): Slot {
