@@ -55,4 +55,5 @@ t.test("--timeout ends every command that could run on, also in a script", async
   t.match(script, { status: 1, stderr: /timed out waiting/ });
   for (const view of [top, status]) t.match(view, { status: 0 });
   for (const { status, stderr } of unfinished) t.ok(status === 3 || status === 4, stderr);
+  t.notMatch(unfinished.at(-1)?.stderr, /the client is closed/, "a backup can still save its last changes");
 });

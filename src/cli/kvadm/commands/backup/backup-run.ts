@@ -118,10 +118,12 @@ async function backUp(run: Run): Promise<Result> {
   const inDirectory = <T>(work: (reachable: string) => Promise<T>): Promise<T> =>
     inNodeDirectory(path, work, owners);
   using writer = await inDirectory((reachable) => BackupWriter.open(path, confinedDisk(path, reachable)));
+  // The timeout ends a continuous backup like a signal does, so its client must stay open for the last cycle.
+  const { timeUp: _, ...untimed } = run;
   try {
     rememberDirectory(run.terminal.environment, path);
     return await runJob(run, "earlier backups are intact", (job) =>
-      withSource(run, (source) =>
+      withSource(args.flag("follow") ? untimed : run, (source) =>
         inDirectory((reachable) => {
           // A continuous backup would leave stale progress lines between its results.
           const shown = args.flag("follow") ? { ...job, onProgress: () => undefined } : job;
