@@ -1,3 +1,4 @@
+import { realpathSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { equalBytes } from "../../../core/base/bytes.ts";
 import { ROOT_GROUP, slot } from "../../../core/base/ids.ts";
@@ -53,6 +54,10 @@ export async function openStoppedNodes(paths: readonly string[], crypto: Crypto)
     const survivors: StoppedNode[] = [];
     const replicas: StoppedNode[] = [];
     for (const path of paths.map((one) => resolve(one))) {
+      // This explains a missing or unreadable directory better than the lock would.
+      listDirectory(path, SYSTEM_FILES);
+      const same = survivors.find((other) => realpathSync(other.path) === realpathSync(path));
+      if (same !== undefined) throw usageError(`${same.name}'s directory ${path} is specified twice`);
       const log = await openLog(path, crypto, opened);
       const survivor = await survivorOf(path, log, crypto);
       for (const other of survivors) requireOneCluster(other, survivor);
@@ -66,8 +71,6 @@ export async function openStoppedNodes(paths: readonly string[], crypto: Crypto)
 }
 
 async function openLog(path: string, crypto: Crypto, opened: AsyncDisposableStack): Promise<SalvagedLogs> {
-  // This explains a missing or unreadable directory better than the lock would.
-  listDirectory(path, SYSTEM_FILES);
   opened.use(await DirectoryLock.takeUnwritten(path));
   try {
     return opened.use(await readLogOffline(path, crypto, "salvage"));

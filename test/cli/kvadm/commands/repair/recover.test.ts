@@ -325,6 +325,7 @@ t.test("a directory that is in use, none, or of another cluster is refused", asy
   t.match(await planned(path, stranger), { status: 2, stderr: /different clusters/ });
   t.match(await planned(path, path), { status: 8, stderr: /in use/ });
   const copy = await left({ node: 1, slots: puts(2), learned: 2 });
+  t.match(await planned(path, path), { status: 2, stderr: /n1's directory .* is specified twice/ });
   t.match(await planned(path, copy), { status: 2, stderr: /both belong to n1: specify only the newer one/ });
 });
 
