@@ -13,6 +13,8 @@ import { type Directory, isBarred, type KnownNode } from "./directory.ts";
 
 /** A short-lived client would spend more on the measurement than it gains. */
 export const REQUESTS_MIN = 8;
+/** The pause between measurements doubles up to `MEASURE_MS`, because the first often meets cold or busy members. */
+const MEASURE_MS_MIN = 500;
 export const MEASURE_MS = 30_000;
 /** A member must save this much, and this share of the leader's latency. */
 const GAIN = { ms: 4, share: 0.25 };
@@ -35,6 +37,7 @@ interface Route {
   /** Since the last measurement. */
   requests: number;
   measuredMs: number;
+  pauseMs: number;
 }
 
 /** Finds, for each group, a member that serves this client clearly faster than the leader does. */
@@ -57,17 +60,18 @@ export class Shortcuts {
     if (leader === undefined) return undefined;
     let route = this.#routes.get(group);
     if (route?.leader !== leader) {
-      route = { leader, via: undefined, requests: 0, measuredMs: Number.NEGATIVE_INFINITY };
+      route = { leader, via: undefined, requests: 0, measuredMs: Number.NEGATIVE_INFINITY, pauseMs: 0 };
       this.#routes.set(group, route);
     }
-    if (++route.requests >= REQUESTS_MIN && nowMs - route.measuredMs >= MEASURE_MS)
+    if (++route.requests >= REQUESTS_MIN && nowMs - route.measuredMs >= route.pauseMs)
       this.#measure(group, route, nowMs);
     return route.via;
   }
 
   /** Call when a node has failed a request. It is not used again before the next measurement. */
   onFailure(node: KnownNode): void {
-    for (const route of this.#routes.values()) if (route.via === node) route.via = undefined;
+    for (const route of this.#routes.values())
+      if (route.via === node) [route.via, route.requests, route.pauseMs] = [undefined, 0, MEASURE_MS_MIN];
   }
 
   #measure(group: GroupId, route: Route, nowMs: number): void {
@@ -77,6 +81,7 @@ export class Shortcuts {
       return;
     }
     route.measuredMs = nowMs;
+    route.pauseMs = Math.min(MEASURE_MS, Math.max(MEASURE_MS_MIN, 2 * route.pauseMs));
     this.#time(route.leader, group, (leaderMs) => {
       let limitMs = leaderMs - Math.max(GAIN.ms, GAIN.share * leaderMs);
       for (const node of this.#followersOf(group, route.leader))

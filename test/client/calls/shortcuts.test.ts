@@ -83,3 +83,14 @@ t.test("a client that may use only the leader contacts no follower", async (t) =
   t.equal(await settledRoute(world, client), world.leader.name);
   t.equal(world.follower.status()?.counters.get("request_kind_floor"), undefined);
 });
+
+t.test("a follower that was slow at the first measurement is used within seconds", async (t) => {
+  const world = await distantCluster();
+  const { leader, follower } = world;
+  const client = world.clientAt(follower, {});
+  world.setDistance(leader.name, follower.name, 200);
+  t.equal(await settledRoute(world, client), leader.name);
+  world.setDistance(leader.name, follower.name, 40);
+  await settledRoute(world, client);
+  t.equal(await settledRoute(world, client), follower.name);
+});
