@@ -42,7 +42,7 @@ const REFUSED_MS = 2_000;
 /** How long to wait before sending to a link whose queue was full. */
 const FULL_MS = 10;
 /** A new client avoids connected sockets for this long. The first takes 15 ms, which a short command should not pay. */
-const UNCONNECTED_MS = 100;
+const UNCONNECTED_MS = 500;
 /** How long the first calls wait for endpoints that may belong to another cluster. */
 const ENDPOINT_CHECK_MS = 250;
 const OTHER_CLUSTER =

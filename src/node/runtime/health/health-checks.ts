@@ -87,7 +87,7 @@ export class HealthChecks {
   /** Starts at random, because another member may relay a report that an earlier process asked for. */
   #round: number;
   #tickedMs = 0;
-  #sendDueMs = Number.NEGATIVE_INFINITY;
+  #sentMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: Context, groups: Groups, scheduleIteration: () => void) {
     this.#context = context;
@@ -112,6 +112,7 @@ export class HealthChecks {
       for (const check of this.#checks)
         if (check.round !== undefined && check.round <= round && round <= this.#round)
           check.reports.set(origin, { ...report, name: roster.nameOf(origin) });
+      this.#tickSoon();
     } else if (this.#checks.size < 2 * CHECKS_MAX) {
       const reply = origin === from ? { round } : { round, target: origin };
       this.#begin(undefined, (own) => transport.sendMessage(link, encodeHealth({ ...reply, report: own })));
@@ -136,7 +137,13 @@ export class HealthChecks {
       reports: new Map(),
       done,
     });
+    if (this.#timer === undefined) this.#tickSoon();
     this.#timer ??= timers.every(TICK_MS, () => this.#tick());
+  }
+
+  /** A check takes several steps, and each would otherwise wait for the timer. */
+  #tickSoon(): void {
+    this.#context.timers.soon(() => this.#timer && this.#tick());
   }
 
   #tick(): void {
@@ -144,11 +151,16 @@ export class HealthChecks {
     for (const check of this.#checks) this.#advance(check, peers, nowMs);
     this.#tickedMs = nowMs;
     if (this.#checks.size === 0) this.stop();
-    else if (nowMs >= this.#sendDueMs) {
-      this.#sendDueMs = nowMs + SEND_MS;
+    else if (nowMs >= this.#sentMs + (this.#hasNewCheck() ? TICK_MS : SEND_MS)) {
+      this.#sentMs = nowMs;
       this.#send(peers);
     }
     this.#scheduleIteration();
+  }
+
+  /** Its first packets do not wait out the pause between repeats. */
+  #hasNewCheck(): boolean {
+    return this.#checks.values().some(({ startMs }) => startMs >= this.#sentMs);
   }
 
   #advance(check: Check, peers: readonly Peer[], nowMs: number): void {

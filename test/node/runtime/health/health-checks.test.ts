@@ -68,3 +68,15 @@ t.test("a member that moves its etcd listener to loopback is remembered", async 
   }
   t.strictSame(found, [false, false, true, true, true]);
 });
+
+t.test("a check does not wait for the pause after an earlier one", async (t) => {
+  const { cluster, client, ended, leader } = virtualCluster(3);
+  await ended(client.put("key", "value"));
+  const check = async (): Promise<number> => {
+    const startMs = cluster.scheduler.nowMs;
+    await client.operator.checkHealth(leader().address);
+    return cluster.scheduler.nowMs - startMs;
+  };
+  const secondMs = await ended(check().then(check));
+  t.ok(secondMs < 90, `${secondMs} ms of virtual time`);
+});
