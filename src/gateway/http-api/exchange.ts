@@ -60,6 +60,8 @@ interface Outlet {
 }
 
 const NO_BODY = new Uint8Array();
+/** Every request ends with an abort, whose default reason would capture a stack trace. */
+const CLOSED = new DOMException("the response has ended", "AbortError");
 
 /** Handles one request, from headers to response. Throws errors that `problemFor` translates. */
 export async function exchange(found: Route, request: Request, scope: RequestScope): Promise<Answer> {
@@ -194,18 +196,12 @@ function contextOf(route: Route, input: Input, request: Request, scope: RequestS
     isOver: false,
   };
   const common = timeoutMs === undefined ? { requester } : { requester, timeoutMs };
-  const [gone, ending] = [new AbortController(), new AbortController()];
-  const end = (): void => ending.abort();
+  const gone = new AbortController();
   reply.raw.once("close", () => {
     requester.isOver = true;
-    gone.abort();
-    // Before 26.9, Node can lose a removal that the option `signal` asks for.
-    scope.stopping.removeEventListener("abort", end);
+    gone.abort(CLOSED);
   });
   const timing: RequestOptions = { ...common, signal: gone.signal };
-  if (scope.stopping.aborted) end();
-  scope.stopping.addEventListener("abort", end);
-  principal.whenRevoked(end, gone.signal);
   return {
     client: clientFor(route, request, scope, memory.answers),
     rights: principal.rights,
@@ -223,9 +219,23 @@ function contextOf(route: Route, input: Input, request: Request, scope: RequestS
     lasting() {
       if (!memory.admit("stream", CLIENT_BYTES.httpStream)) throw new KvdError(NO_MEMORY);
       const client = clientFor(route, request, scope, memory.reserve("last"));
-      return { client, signal: AbortSignal.any([gone.signal, ending.signal]) };
+      return { client, signal: endOfStream(gone.signal, scope) };
     },
   };
+}
+
+/** Fires when the client is gone, the gateway stops or the principal is revoked. Most requests end too soon to need it. */
+function endOfStream(gone: AbortSignal, { stopping, principal }: RequestScope): AbortSignal {
+  if (gone.aborted || stopping.aborted) return AbortSignal.abort();
+  const ending = new AbortController();
+  const end = (): void => {
+    // Before 26.9, Node can lose a removal that the option `signal` asks for.
+    stopping.removeEventListener("abort", end);
+    ending.abort();
+  };
+  for (const cause of [gone, stopping]) cause.addEventListener("abort", end);
+  principal.whenRevoked(end, gone);
+  return ending.signal;
 }
 
 /** Writes a response. */
