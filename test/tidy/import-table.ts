@@ -389,7 +389,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     files: [
       "src/gateway/console/reports.ts",
       "src/node/daemon/gateway-messages.ts",
-      "src/node/daemon/memory.ts",
+      "src/node/daemon/v8-tuning.ts",
       "src/node/storage/format/snapshot-manifest.ts",
       "src/node/storage/offline/stored-stream.ts",
       "src/node/storage/snapshots/snapshot-file.ts",

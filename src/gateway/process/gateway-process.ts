@@ -19,7 +19,7 @@ import {
   type ToGateway,
   type Topic,
 } from "../../node/daemon/gateway-messages.ts";
-import { paceCollections } from "../../node/daemon/memory.ts";
+import { tuneV8 } from "../../node/daemon/v8-tuning.ts";
 import type { Log } from "../../node/runtime/base/log.ts";
 import type { TlsPaths } from "../../node/settings/tls-config.ts";
 import type { TlsPair } from "../../system/certificates/trust.ts";
@@ -138,7 +138,7 @@ async function open(setup: GatewayProcessSetup): Promise<void> {
     await openPort("http", http, { listen: openHttp }, shared);
   }
   report();
-  paceCollections();
+  tuneV8();
   // A small buffer keeps its whole block of the pool alive, and each connection holds some. Node's default is 64 KiB.
   Buffer.poolSize = 8 * 1024;
 }

@@ -53,8 +53,6 @@ export function holdYoungGeneration(): void {
  * of a small heap, and by itself would mark all of it about once a second under load. So a small heap may double between
  * full collections. Fourfold growth would halve their number again, but cost the gateway 40 MiB. Under light load the
  * limit takes minutes to reach, so a timer collects earlier and releases the freed pages.
- *
- * Call after all code is loaded, because cached bytecode is valid only under the flags it was compiled with.
  */
 export function paceCollections(): void {
   followCollections(() => `--heap-growing-percent=${heapGrowthPercent()}`);

@@ -58,7 +58,7 @@ import type { GatewayProcessSetup } from "./gateway-messages.ts";
 import { GatewaySupervisor, NO_LISTENERS } from "./gateway-supervisor.ts";
 import { keyLogger } from "./key-log.ts";
 import { machineMetrics, processorMs } from "./machine-metrics.ts";
-import { holdYoungGeneration, paceCollections, warnOfMemoryLimit } from "./memory.ts";
+import { holdYoungGeneration, warnOfMemoryLimit } from "./memory.ts";
 import { NodeCertificates } from "./node-certificates.ts";
 import {
   type Diagnostics,
@@ -80,6 +80,7 @@ import { ServiceReport } from "./service-report.ts";
 import { listenerPorts, sharedSettings } from "./shared-settings.ts";
 import { openStateThread } from "./state-thread.ts";
 import { userSealFile } from "./user-seal-file.ts";
+import { tuneV8 } from "./v8-tuning.ts";
 
 /** Local knowledge about the network path to an address. */
 const PATHS: Pick<NodeDeps, "isSameHost" | "unfragmentedBytes"> = {
@@ -165,7 +166,7 @@ export async function runNode(
   leaveContact(node.membersToSave);
   // Install the handlers before announcing the start.
   const stop = Promise.race([stopSignal(), hangups]);
-  paceCollections();
+  tuneV8();
   node.start();
   gateway?.attach({ node, reportProcess: processReporter(loop.histogram) });
   report?.listening(() => node.status());
