@@ -15,9 +15,10 @@ const CHECKSUM_BYTES = 4;
  * The commands that scripts call in loops have entries of their own, with only the functions that one run has called.
  * Those are less than half as large.
  */
+const LOOPED = new Set("get set put del ls range count incr txn touch lease lock export status leader".split(" "));
 const COMMAND = process.argv.some((word) => word === "-h" || word === "--help")
   ? undefined
-  : ["get", "set", "put", "status"].find((command) => command === process.argv[2]);
+  : process.argv.find((word) => LOOPED.has(word));
 const writesAfterRun = [];
 // A run that has failed early says little about the next one.
 process.on("exit", (status) => {

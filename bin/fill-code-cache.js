@@ -24,7 +24,7 @@ function rehearse() {
     const up = run("kvadm", "dev", "up", "-n", "1", "--encrypted", "-d", dir, "-o", "json");
     if (up.status !== 0) return;
     const { endpoints, key_file: keyFile } = JSON.parse(up.stdout);
-    for (const line of ["kvcli set k v", "kvcli put k v", "kvcli get k", "kvadm status"])
+    for (const line of ["kvcli set k v", "kvcli put k v", "kvcli get k", "kvcli ls", "kvcli del k", "kvadm status"])
       run(...line.split(" "), "-E", endpoints[0], "--key-file", keyFile);
   } finally {
     run("kvadm", "dev", "down", "-d", dir);

@@ -19,7 +19,6 @@ const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const TARGET = join(ROOT, "build/programs/cli");
 const CACHE = join(ROOT, "build/code-cache");
 const ENTRIES = [
-  "cli/kvadm-main",
   "cli/kvlab",
   "cli/kvlab/seed-worker",
   "node/daemon/census-worker",
@@ -144,8 +143,12 @@ const output = [
   // A reference to another chunk is a getter call, and a put would make hundreds of them.
   // A node needs its settings at once, so it gains nothing where the other programs import their readers late.
   ...(await chunksOf(["cli/kvd"], { ...startChunk("kvd"), checks: { ineffectiveDynamicImport: false } })),
-  // Scripts start kvcli in loops, and shared chunks would make it load the other programs' code too.
-  ...(await chunksOf(["cli/kvcli-main"], { ...startChunk("kvcli"), minify: true })),
+  // Scripts start these in loops, and shared chunks would make them load the other programs' code too.
+  ...(await chunksOf(["cli/kvadm-main"], { ...startChunk("kvadm"), minify: SHORTENED })),
+  ...(await chunksOf(["cli/kvcli-main"], {
+    ...startChunk("kvcli"),
+    minify: true,
+  })),
 ];
 
 if (!output.some(({ moduleIds }) => moduleIds.includes(AGE_CIPHER)))

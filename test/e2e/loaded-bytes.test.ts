@@ -33,6 +33,9 @@ t.test("common commands load little source, and no native module", async (t) => 
       ["kvcli", "set k true", 900_000],
       ["kvcli", "get k", 900_000],
       ["kvcli", "--timeout=20s -o json GET k", 900_000],
+      ["kvcli", "ls", 900_000],
+      ["kvcli", "lease grant 1m", 900_000],
+      ["kvcli", "del k", 900_000],
       ["kvadm", "status", 1_750_000],
     ] as const) {
       const { status, stderr } = await runProgram(program, line.split(" "), { environment });

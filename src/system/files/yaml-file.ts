@@ -94,7 +94,8 @@ export function parseYaml<Schema extends z.ZodType>(
   const format = document.get("format");
   if (formats !== undefined && typeof format === "number" && !formats.includes(format))
     throw unknownFormat(format, Math.max(...formats));
-  const parsed = schema.safeParse(document.toJS());
+  // Compiling a schema takes longer than checking one small file.
+  const parsed = schema.safeParse(document.toJS(), { jitless: true });
   if (parsed.success) return parsed.data;
   const issue = parsed.error.issues[0];
   const reason =

@@ -6,6 +6,8 @@ import { jsonLine, namedFormat, print } from "../../shared/program/output.ts";
 import type { Json } from "../../shared/program/result.ts";
 import { jsonFreshness } from "./data-options.ts";
 
+const NEWLINE = Uint8Array.of(0x0a);
+
 /** Renders range items in each output format. */
 export interface ItemView {
   /** The JSON `kind` of the whole list and of a single item. */
@@ -63,12 +65,15 @@ function printerOf(run: Run, view: ItemView): Printer {
       };
     case "jsonl":
       return {
-        page: (items) => items.map((item) => jsonLine(view.kinds.one, view.json(item))),
+        page: (items) => [items.map((item) => jsonLine(view.kinds.one, view.json(item))).join("")],
         end: () => "",
       };
     case "value":
     case "raw":
-      return { page: (items) => items.flatMap((item) => [view.value(item), "\n"]), end: () => "" };
+      return {
+        page: (items) => [Buffer.concat(items.flatMap((item) => [view.value(item), NEWLINE]))],
+        end: () => "",
+      };
   }
 }
 

@@ -7,6 +7,8 @@ const LINGER_MS = 200;
 /** Lets the process end with this code, without waiting for a silent name server. */
 export function exitWhenDone(code: number): void {
   process.exitCode = code;
+  // Once nothing is left to do, this skips the teardown of the heap, which takes a twentieth of a short run.
+  process.once("beforeExit", () => process.exit());
   if (!isResolving()) return;
   const timer = setInterval(() => {
     if (!isResolving() || process.stdout.writableLength + process.stderr.writableLength > 0) return;

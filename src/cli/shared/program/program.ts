@@ -72,9 +72,12 @@ export function runIfSimple(
   const call = fastCall(part.commands, part.options, withLowercaseCommands(part, shielded.words));
   if (call === undefined) return undefined;
   const args = new Arguments(call.values, (word) => shielded.reveal(word));
-  return runHandler(call.run, { args, argv, terminal }).catch((error) =>
-    reportError(part, error, { argv, terminal }),
-  );
+  const runCall = async (): Promise<ExitCode> => {
+    const { jobMistake } = checkDashedWords(part, argv);
+    if (jobMistake !== undefined) throw usageError(jobMistake);
+    return await runHandler(call.run, { args, argv, terminal });
+  };
+  return runCall().catch((error) => reportError(part, error, { argv, terminal }));
 }
 
 interface Surroundings extends Omit<Run, "args" | "argv"> {

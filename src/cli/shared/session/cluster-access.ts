@@ -28,7 +28,7 @@ const VARIABLES: Readonly<Record<string, readonly string[]>> = {
 type Sourced = readonly [origin: string, value: string];
 
 /** The target cluster. Unspecified fields are undefined. */
-interface ClusterAccess {
+export interface ClusterAccess {
   readonly endpoints: Sourced | undefined;
   readonly keyFile: Sourced | undefined;
   readonly caFile: Sourced | undefined;
@@ -163,8 +163,10 @@ export async function isEncrypted(run: Run): Promise<boolean> {
 }
 
 /** Passes the key file's path, so that the client notices a rotation. A pipe can be read only once, so its token is passed. */
-export async function keyOptionsOf(run: Run): Promise<Pick<AccessOptions, "key" | "keyFile" | "root">> {
-  const { keyFile, local } = await accessOf(run);
+export function keyOptionsOf(
+  run: Run,
+  { keyFile, local }: ClusterAccess,
+): Pick<AccessOptions, "key" | "keyFile" | "root"> {
   if (keyFile === undefined)
     return local?.keysPath === undefined ? {} : { root: { name: local.name, keysPath: local.keysPath } };
   const [, path] = keyFile;

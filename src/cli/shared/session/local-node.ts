@@ -52,7 +52,8 @@ export function ownAddresses(): readonly string[] {
 /** Reads one setting without validating the file. */
 export async function settingIn(settings: string, key: "data_dir" | "security"): Promise<string | undefined> {
   try {
-    const text = readFileSync(settings, "utf8");
+    // The packaged file is nearly all comments, which the parser takes long to read.
+    const text = readFileSync(settings, "utf8").replaceAll(/^[ \t]*#.*\n/gm, "");
     const { readYaml } = await import("../../../system/files/yaml-file.ts");
     const value = readYaml(text).document.get(key);
     return typeof value === "string" ? value : undefined;

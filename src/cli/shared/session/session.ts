@@ -11,7 +11,7 @@ import { SystemTimers } from "../../../system/io/system-timers.ts";
 import { parseDuration } from "../../../system/text/duration.ts";
 import type { Run, Session } from "../program/command.ts";
 import { typedEndpoint } from "../syntax/member-address.ts";
-import { accessOf, keyAdvice, keyOptionsOf } from "./cluster-access.ts";
+import { accessOf, type ClusterAccess, keyAdvice, keyOptionsOf } from "./cluster-access.ts";
 import { type AccessOptions, openAccess } from "./shared-clients.ts";
 
 const TIMEOUT_MS = 5_000;
@@ -25,14 +25,14 @@ const REPEATABLE_MS = 10 * 60_000;
  * closed afterwards.
  */
 export async function withClient<T>(run: Run, use: (client: Client) => Promise<T>): Promise<T> {
-  const endpoints = await endpointsOf(run);
-  const { caFile } = await accessOf(run);
+  const access = await accessOf(run);
+  const { caFile } = access;
   const options = {
-    endpoints,
+    endpoints: await endpointsOf(run, access),
     ...(caFile && { caFile: caFile[1] }),
     timeoutMs: timeoutOf(run),
     repeatableMs: REPEATABLE_MS,
-    ...(await keyOptionsOf(run)),
+    ...keyOptionsOf(run, access),
   };
   const explained = (client: Client): Promise<T> =>
     use(client).catch(async (error: unknown) => {
@@ -84,8 +84,8 @@ export function interrupted(cause?: unknown): ProgramError {
 }
 
 /** The configured endpoints, or the default port on this host. */
-export async function endpointsOf(run: Run): Promise<readonly Address[]> {
-  const { endpoints } = await accessOf(run);
+export async function endpointsOf(run: Run, access?: ClusterAccess): Promise<readonly Address[]> {
+  const { endpoints } = access ?? (await accessOf(run));
   if (endpoints === undefined) return [{ host: "127.0.0.1", port: DEFAULT_PORT }];
   const [where, text] = endpoints;
   const addresses = text

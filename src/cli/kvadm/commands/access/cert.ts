@@ -28,7 +28,7 @@ import type { Command, Run } from "../../../shared/program/command.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { tableText } from "../../../shared/program/output.ts";
 import type { Json, Result, Text } from "../../../shared/program/result.ts";
-import { isEncrypted, keyOptionsOf } from "../../../shared/session/cluster-access.ts";
+import { accessOf, isEncrypted, keyOptionsOf } from "../../../shared/session/cluster-access.ts";
 import { withClient } from "../../../shared/session/session.ts";
 import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { findPrincipal } from "../../secrets/admin-client.ts";
@@ -218,7 +218,7 @@ function forMembers(
 ): Promise<Result & { readonly json: Json; readonly text: Text }> {
   return withClient(run, async (client) => {
     const names = [...new Set(run.args.texts("nodes"))];
-    const isRoot = (await keyOptionsOf(run)).root !== undefined;
+    const isRoot = keyOptionsOf(run, await accessOf(run)).root !== undefined;
     const all = await membersOf(client, isRoot || names.length === 1);
     const members = names.length === 0 ? all : names.map((one) => memberNamed(all, one));
     const nodes = await Promise.all(

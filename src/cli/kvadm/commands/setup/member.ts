@@ -16,7 +16,7 @@ import type { ExitCode } from "../../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../../shared/program/exit-codes.ts";
 import { print, printResult, warn } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
-import { isEncrypted, keyOptionsOf } from "../../../shared/session/cluster-access.ts";
+import { accessOf, isEncrypted, keyOptionsOf } from "../../../shared/session/cluster-access.ts";
 import { timeLimitOf, timeoutOf, withClient } from "../../../shared/session/session.ts";
 import { ifMissingOption } from "../../../shared/syntax/if-missing.ts";
 import { memberAddress, typedAddress } from "../../../shared/syntax/member-address.ts";
@@ -326,7 +326,7 @@ async function removing(
 
 /** Root on a member loses its permissions partway through that member's removal, so it could not finish the command. */
 async function refuseOwnRoot(run: Run, name: string): Promise<void> {
-  if ((await keyOptionsOf(run)).root?.name !== name) return;
+  if (keyOptionsOf(run, await accessOf(run)).root?.name !== name) return;
   throw usageError(
     `root's permissions on this machine end when ${name} is removed: run this on another member, or with an admin's --key-file`,
   );

@@ -65,11 +65,12 @@ t.test("flags win over the environment and the context in use", async (t) => {
   t.same(await access({ context: "prod", endpoints: "f" }), ["f", KEY]);
   t.same(await access({ "key-file": "g" }, { KVD_KEY_FILE: "k" }), [PROD, "g"]);
   await t.rejects(access({ context: "none" }), /no context is named 'none'/);
-  const { keyFile = "" } = await keyOptionsOf({
+  const run = {
     args: new Arguments({}),
     terminal: new FakeTerminal(HOME),
     argv: [],
-  });
+  };
+  const { keyFile = "" } = keyOptionsOf(run, await accessOf(run));
   t.equal(formatToken(readKeyFile(keyFile)), TOKEN);
 });
 
