@@ -71,8 +71,10 @@ export const BOUNDS = {
   usageWork: new Bound(50_000),
   /** The approximate size of a reply about space usage. */
   usageBytes: new Bound(256 * KIB),
-  /** The index of the changes that historical reads have scanned. It holds about 300,000 short keys. */
-  changeIndexBytes: new Bound(32 * MIB),
+  /** Each of the two indexes of the changes that historical reads have scanned. One holds about 800,000 keys. */
+  changeIndexBytes: new Bound(16 * MIB),
+  /** The recent slots whose creates and deletes are summed up for counts. Each takes less than 400 bytes. */
+  growthSpans: new Bound(4096),
 
   /** The commands of one slot. */
   batchCommands: new Bound(BATCH_COMMANDS_MAX),

@@ -14,9 +14,10 @@ export function equalBytes(left: Uint8Array, right: Uint8Array): boolean {
   return left.length === right.length && hasBytesAt(left, 0, right);
 }
 
-/** Whether `part` occurs in `bytes` at `offset`. */
+/** Whether `part` occurs in `bytes` at `offset`. It compares backwards, because keys tend to differ at their ends. */
 export function hasBytesAt(bytes: Uint8Array, offset: number, part: Uint8Array): boolean {
-  for (let index = 0; index < part.length; index++) if (bytes[offset + index] !== part[index]) return false;
+  for (let index = part.length - 1; index >= 0; index--)
+    if (bytes[offset + index] !== part[index]) return false;
   return true;
 }
 

@@ -22,9 +22,8 @@ export function putU32(bytes: Uint8Array, offset: number, value: number): void {
 
 /** Reads a value written by `putU32`. The caller checks the bounds. */
 export function getU32(bytes: Uint8Array, offset: number): number {
-  let value = 0;
-  for (let index = 0; index < 4; index++) value = (value << 8) | (bytes[offset + index] as number);
-  return value >>> 0;
+  const high = ((bytes[offset] as number) << 24) | ((bytes[offset + 1] as number) << 16);
+  return (high | ((bytes[offset + 2] as number) << 8) | (bytes[offset + 3] as number)) >>> 0;
 }
 
 /** Writes a safe integer >= 0 as 8 bytes, big-endian, so that byte order is number order. */
@@ -163,12 +162,10 @@ export class FieldWriter {
 /** Reads fields written by FieldWriter. Every method throws LayoutError instead of reading past the end. */
 export class FieldReader {
   readonly #bytes: Uint8Array;
-  readonly #view: DataView;
   #offset = 0;
 
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes;
-    this.#view = viewOf(bytes);
   }
 
   /** Moves the read position to `offset`. */
@@ -183,24 +180,25 @@ export class FieldReader {
   }
 
   u8(): number {
-    return this.#view.getUint8(this.#take(1));
+    return this.#bytes[this.#take(1)] as number;
   }
 
   u32(): number {
-    return this.#view.getUint32(this.#take(4));
+    return getU32(this.#bytes, this.#take(4));
   }
 
   u48(): number {
     const offset = this.#take(6);
-    return joinHalves(this.#view.getUint16(offset), this.#view.getUint32(offset + 2), offset);
+    return joinHalves(getU32(this.#bytes, offset) >>> 16, getU32(this.#bytes, offset + 2), offset);
   }
 
   safeInteger(): number {
-    return getSafeInteger(this.#view, this.#take(8));
+    const offset = this.#take(8);
+    return joinHalves(getU32(this.#bytes, offset), getU32(this.#bytes, offset + 4), offset);
   }
 
   double(): number {
-    return this.#view.getFloat64(this.#take(8));
+    return viewOf(this.#bytes).getFloat64(this.#take(8));
   }
 
   /** Returns a view into the input buffer. */

@@ -12,9 +12,9 @@ import { arrivalNote, type ChangeRecord, type OpenChange, touchNote } from "./hi
 import { NO_EXPIRY_MS } from "./history/event-layout.ts";
 import { cutEvents } from "./history/event-rows.ts";
 import type { KeyHead, KeyInterval, KeyRecord, ListedHead } from "./key-record.ts";
-import { keyText } from "./key-text.ts";
+import { keyHash, keyText } from "./key-text.ts";
 import { ASSIGNED_LEASE_IDS_ABOVE, wideIdOf } from "./lease-id.ts";
-import { KeyIndex, keyHash, NOWHERE, type NumberedKeys } from "./memtable/key-index.ts";
+import { KeyIndex, NOWHERE, type NumberedKeys } from "./memtable/key-index.ts";
 import { type MustPause, NEVER, type Pausable } from "./pausable.ts";
 import { type Scanned, scan } from "./scan.ts";
 import type { OwnedShards } from "./shards/owned-shards.ts";
@@ -39,7 +39,7 @@ interface ChangedKey extends KeyRow {
 
 /** A key's state before the request changed it. */
 interface Undo {
-  readonly text: string;
+  readonly key: Uint8Array;
   /** Undefined if unchanged earlier in the slot. */
   readonly changed: ChangedKey | undefined;
   readonly record: KeyRecord | undefined;
@@ -105,8 +105,6 @@ export type DraftReader = StateReader & Pick<ChangeReader, "head" | "heads" | "t
 export class Draft {
   readonly #reader: DraftReader;
   readonly #changed: ChangedKeys;
-  /** Most slots neither delete nor recreate a key. */
-  #tombstones: Map<string, TombstoneRow> | undefined;
   /** All changes of the slot, in order. */
   readonly #events: ChangeRecord[] = [];
   readonly expiries: Expiries;
@@ -213,11 +211,11 @@ export class Draft {
     this.wallMs = Math.min(this.wallMs, this.leaderMs);
   }
 
-  /** The key rows and history rows that the slot produced. */
+  /** The slot's rows of keys, history and tombstones, in this order. */
   rows(): StateRow[] {
     const rows: StateRow[] = this.#changed.rows.slice();
-    if (this.#tombstones !== undefined) for (const row of this.#tombstones.values()) rows.push(row);
     for (const row of cutEvents(this.#events)) rows.push(row);
+    for (const row of this.#changed.tombstones) if (row !== undefined) rows.push(row);
     return rows;
   }
 
@@ -241,10 +239,9 @@ export class Draft {
   *undo(): Pausable<void> {
     const undoing = this.#undoing;
     if (undoing === undefined) return;
-    for (const { text, changed, record, expiry, tombstone } of undoing.undos.reverse()) {
-      this.expiries.set(text, expiry);
-      if (tombstone === undefined) this.#tombstones?.delete(text);
-      else this.#setTombstone(text, tombstone);
+    for (const { key, changed, record, expiry, tombstone } of undoing.undos.reverse()) {
+      this.expiries.set(keyText(key), expiry);
+      this.#changed.setTombstone(key, keyHash(key), tombstone);
       if (changed === undefined) this.#changed.removeLast();
       else changed.record = record;
       if (this.mustPause()) yield;
@@ -323,7 +320,7 @@ export class Draft {
     const replaced = previous && this.#replacedExpiry(key, expiry?.kind !== "ttl");
     if (expiry !== undefined || this.expiries.keyCount > 0) this.expiries.set(keyText(key), expiry);
     this.#note(key, hash, changed, record);
-    const previousRevision = previous?.modRevision ?? this.#recall(key);
+    const previousRevision = previous?.modRevision ?? this.#recall(key, hash);
     if (previous === undefined) this.#keyCount++;
     this.#addEvent({ key, revision, record, previousRevision }, expiry, replaced);
     return record;
@@ -345,16 +342,15 @@ export class Draft {
 
   #delete(key: Uint8Array, previousRevision: number): void {
     const hash = keyHash(key);
-    const text = keyText(key);
     const changed = this.#changed.get(key, hash);
     const revision = this.#takeRevision();
     assert(changed === undefined || changed.record !== undefined, "only a key that exists is deleted");
     this.#keyCount--;
     this.#noteUndo(key, changed);
     const replaced = this.#replacedExpiry(key, false);
-    this.expiries.set(text, undefined);
+    if (this.expiries.keyCount > 0) this.expiries.set(keyText(key), undefined);
     this.#note(key, hash, changed, undefined);
-    this.#setTombstone(text, { table: "tombstones", key, revision });
+    this.#changed.setTombstone(key, hash, { table: "tombstones", key, revision });
     // Any removal of a covered key, including by expiry, counts as a late removal.
     const late = this.clearings.find((clearing) => covers(clearing, key, { modRevision: previousRevision }));
     const change = { key, revision, record: undefined, previousRevision };
@@ -382,7 +378,6 @@ export class Draft {
     const changed = this.#changed.get(key, hash);
     const previous = changed === undefined ? this.#reader.head(key, hash) : changed.record;
     if (previous !== undefined) this.#keyCount--;
-    else if (moved !== undefined) this.#recall(key);
     if (moved !== undefined) this.#keyCount++;
     this.expiries.set(
       keyText(key),
@@ -397,6 +392,7 @@ export class Draft {
       leaseId: 0,
     };
     this.#changed.set(hash, { table: "keys", key, record, isMoved: true, arrived: record });
+    if (previous === undefined && moved !== undefined) this.#recall(key, hash);
   }
 
   /** Assigns the request a revision that is also greater than `revision`. */
@@ -447,30 +443,24 @@ export class Draft {
   }
 
   /** Removes the tombstone of a recreated key. Returns the revision of its delete, or 0 if unknown. */
-  #recall(key: Uint8Array): number {
-    const own = this.#tombstones?.get(keyText(key));
+  #recall(key: Uint8Array, hash: number): number {
+    const own = this.#changed.tombstoneOf(key, hash);
     const revision = (own === undefined ? this.#reader.tombstone(key) : own.revision) ?? 0;
     // A node may or may not have removed a compacted tombstone, so the slot's effects must not depend on it.
     const isKnown = revision > this.#compacted;
     if (isKnown || own !== undefined)
-      this.#setTombstone(keyText(key), { table: "tombstones", key, revision: undefined });
+      this.#changed.setTombstone(key, hash, { table: "tombstones", key, revision: undefined });
     return isKnown && !this.ownedShards.isBeforeArrival(key, revision) ? revision : 0;
-  }
-
-  #setTombstone(text: string, row: TombstoneRow): void {
-    this.#tombstones ??= new Map();
-    this.#tombstones.set(text, row);
   }
 
   #noteUndo(key: Uint8Array, changed: ChangedKey | undefined): void {
     if (this.#undoing === undefined) return;
-    const text = keyText(key);
     this.#undoing.undos.push({
-      text,
+      key,
       changed,
       record: changed?.record,
-      expiry: this.expiries.of(text),
-      tombstone: this.#tombstones?.get(text),
+      expiry: this.expiries.of(keyText(key)),
+      tombstone: this.#changed.tombstoneOf(key, keyHash(key)),
     });
   }
 
@@ -494,6 +484,8 @@ export class Draft {
 class ChangedKeys implements NumberedKeys {
   /** In order of their first change. */
   readonly rows: ChangedKey[] = [];
+  /** By the same index. Most slots neither delete nor recreate a key, and leave it empty. */
+  readonly tombstones: (TombstoneRow | undefined)[] = [];
   readonly #index: KeyIndex;
 
   constructor(expected?: number) {
@@ -515,6 +507,17 @@ class ChangedKeys implements NumberedKeys {
     const number = this.#index.numberOf(row.key, hash);
     if (number === NOWHERE) this.add(hash, row);
     else this.rows[number] = row;
+  }
+
+  tombstoneOf(key: Uint8Array, hash: number): TombstoneRow | undefined {
+    const number = this.tombstones.length === 0 ? NOWHERE : this.#index.numberOf(key, hash);
+    return number === NOWHERE ? undefined : this.tombstones[number];
+  }
+
+  setTombstone(key: Uint8Array, hash: number, row: TombstoneRow | undefined): void {
+    const number = this.#index.numberOf(key, hash);
+    assert(number !== NOWHERE, "a tombstone changes only with its key");
+    this.tombstones[number] = row;
   }
 
   /** Undoes the last `add`. */

@@ -14,6 +14,13 @@ export function textBytes(text: string): Uint8Array {
   return bytes;
 }
 
+/** FNV-1a, with the upper bits folded into the lower ones. The key is in [start, end). */
+export function keyHash(bytes: Uint8Array, start = 0, end = bytes.length): number {
+  let hash = 0x811c9dc5 | 0;
+  for (let at = start; at < end; at++) hash = Math.imul(hash ^ (bytes[at] as number), 0x01000193);
+  return hash ^ (hash >>> 15);
+}
+
 /** Short enough that several keys fit in one message. */
 const SHOWN_BYTES_MAX = 256;
 

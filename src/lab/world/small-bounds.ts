@@ -25,6 +25,7 @@ const SMALL: Readonly<Record<keyof Bounds, readonly number[]>> = {
   usageWork: [30, 300],
   usageBytes: [1, 100],
   changeIndexBytes: [1, 700, 5000],
+  growthSpans: [1, 8],
   batchCommands: [1, 2, 4],
   batchBytes: [100, 2000],
   queuedCommands: [2, 8],

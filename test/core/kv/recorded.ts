@@ -26,6 +26,7 @@ export class Recorded {
     const commands = operations.map((one) => command(one, { sequence: ++this.#sequence }));
     const { effects } = this.#machine.apply(this.#slot++ as Slot, batch(0, ...commands));
     this.state.add(effects);
+    this.events.onApplied(effects);
     for (const row of effects.rows) if (row.table === "events") this.all.push(...row.events);
   }
 

@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import type { Test } from "tap";
 import { present } from "../../../src/core/base/assert.ts";
-import { Bound } from "../../../src/core/base/bounds.ts";
+import { BOUNDS, Bound } from "../../../src/core/base/bounds.ts";
 import { EMPTY_BYTES } from "../../../src/core/base/bytes.ts";
 import { CLUSTER_LATEST, type ClusterVersion } from "../../../src/core/base/cluster-version.ts";
 import { ROOT_GROUP, slot } from "../../../src/core/base/ids.ts";
@@ -135,11 +135,14 @@ async function withOldKeysChanged(storage: Storage, isUpgraded: boolean): Promis
   return store;
 }
 
+const FEW_SPANS = { ...BOUNDS, growthSpans: new Bound(8) };
+
 /** A machine on a storage, and a twin that forgets nothing. */
 export class PastStore {
   disk: StateStorage;
   #overlay: Overlay;
   #machine: Machine;
+  #events: EventHistory;
   readonly #model = new TestState();
   readonly #twin = new Machine(this.#model, this.#model.recovered(), crypto);
   #planned: Operation[] = [];
@@ -150,6 +153,7 @@ export class PastStore {
     this.disk = disk;
     this.#overlay = new Overlay(disk, disk.recovered.watermark);
     this.#machine = new Machine(this.#overlay, disk.recovered, crypto);
+    this.#events = new EventHistory(this.#overlay, this.#machine, FEW_SPANS);
   }
 
   get compacted(): number {
@@ -160,6 +164,7 @@ export class PastStore {
     this.disk = disk;
     this.#overlay = new Overlay(disk, disk.recovered.watermark);
     this.#machine = new Machine(this.#overlay, disk.recovered, crypto);
+    this.#events = new EventHistory(this.#overlay, this.#machine, FEW_SPANS);
   }
 
   plan(...operations: readonly Operation[]): void {
@@ -178,7 +183,9 @@ export class PastStore {
   apply(flags: { readonly clusterVersion?: ClusterVersion } = {}): void {
     const commands = this.#planned.splice(0).map((one) => command(one, { sequence: ++this.#sequence }));
     const content = { ...batch(0, ...commands), ...flags };
-    this.#overlay.add(this.#machine.apply(slot(this.#next), content).effects);
+    const { effects } = this.#machine.apply(slot(this.#next), content);
+    this.#overlay.add(effects);
+    this.#events.onApplied(effects);
     this.#model.add(this.#twin.apply(slot(this.#next++), content).effects);
   }
 
@@ -240,7 +247,7 @@ export class PastStore {
   }
 
   #source() {
-    return { state: this.#overlay, events: new EventHistory(this.#overlay, this.#machine) };
+    return { state: this.#overlay, events: this.#events };
   }
 
   #recordsAt(revision: number): string[] {

@@ -2,41 +2,95 @@
  * Changes are stored in revision order, so a key's first change from some revision on can only be found by a scan. This
  * index remembers what such a scan has passed. The keys of a list, and its later pages, then share one scan.
  *
+ * Scans serve two purposes, and each has its own memory, so that neither evicts the other's. One kind finds a key within a
+ * revision of many rows, and must succeed. The other goes on through later revisions, and only saves work.
+ *
  * It is only a cache of immutable rows: it never goes stale, costs a write nothing, and is not stored.
  */
 
 import type { Bound } from "../../base/bounds.ts";
 import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import { EVENT_ROW_BYTES_MAX } from "../../base/limits.ts";
-import { keyText } from "../key-text.ts";
 import type { AppliedState, EventRow } from "../state.ts";
 import type { ChangeRecord } from "./change-record.ts";
 import { EMPTY_ROW_BYTES, findEvent } from "./event-layout.ts";
+import { KeyPlaces, type RowPlace } from "./key-places.ts";
 import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
 
 /** The cost of finding a row by its revision, in changes scanned. */
 export const SEEK_COST = 8;
 /** The same if only one change of the row is decoded. */
 const PEEK_COST = 2;
-/** Approximate memory overheads. An entry also takes the length of its key. */
+/** The approximate memory of an empty scan. */
 const SCAN_BYTES = 400;
-const ENTRY_BYTES = 80;
 /** A longer row has only one change. */
 const COPY_BYTES_MAX = EMPTY_ROW_BYTES + EVENT_ROW_BYTES_MAX;
 
 type Rows = Pick<AppliedState, "eventRows" | "peekEventRow">;
-type RowPlace = Pick<EventRow, "revision" | "part">;
 
 /** A scan of the changes from one revision on. */
 interface Scan {
   readonly from: number;
-  /** The row of the first change of each key in [`low`, `high`), among the rows before `next`. */
-  readonly places: Map<string, RowPlace>;
+  /** The row of each key's first change, among the rows before `next`. */
+  readonly places: KeyPlaces;
   next: RowPlace;
-  /** All keys, until the scan outgrows the bound. */
-  low: string;
-  high: string | undefined;
+  /** As last counted. */
   bytes: number;
+}
+
+/** Scans by their first revision, within a memory limit. */
+class Scans {
+  readonly #bytesMax: Bound;
+  /** Least recently used first. */
+  readonly #scans = new Map<number, Scan>();
+  #bytes = 0;
+
+  constructor(bytesMax: Bound) {
+    this.#bytesMax = bytesMax;
+  }
+
+  has(from: number): boolean {
+    return this.#scans.has(from);
+  }
+
+  /** Finds or begins a scan, and makes it the most recently used. */
+  use(from: number): Scan {
+    const known = this.#scans.get(from);
+    const scan = known ?? { from, places: new KeyPlaces(), next: { revision: from, part: 0 }, bytes: 0 };
+    this.#scans.delete(from);
+    this.#scans.set(from, scan);
+    if (known === undefined) this.recount(scan);
+    return scan;
+  }
+
+  /** Call when a scan has grown. It evicts the others as needed. */
+  recount(scan: Scan): void {
+    const bytes = SCAN_BYTES + scan.places.bytes;
+    this.#bytes += bytes - scan.bytes;
+    scan.bytes = bytes;
+    while (this.#bytesMax.isExceededBy(this.#bytes) && this.#scans.size > 1)
+      this.#drop(this.#scans.values().next().value as Scan);
+  }
+
+  isFull(scan: Scan): boolean {
+    return this.#bytesMax.isReachedBy(scan.bytes);
+  }
+
+  dropUpTo(revision: number): void {
+    for (const scan of this.#scans.values()) if (scan.from <= revision) this.#drop(scan);
+  }
+
+  #drop(scan: Scan): void {
+    this.#bytes -= scan.bytes;
+    this.#scans.delete(scan.from);
+  }
+}
+
+/** Which scan to continue, and how far. */
+interface Search {
+  readonly scans: Scans;
+  readonly from: number;
+  readonly isOver: (scan: Scan) => boolean;
 }
 
 /** The row that was last read for a revision. Its memory is reused, or keys in random order would each cost an allocation. */
@@ -55,11 +109,8 @@ class RowCopy {
 /** Finds changes by key and revision. The caller decides whether they are compacted. */
 export class ChangeIndex {
   readonly #state: Rows;
-  readonly #bytesMax: Bound;
-  /** By `from`, least recently used first. */
-  readonly #scans = new Map<number, Scan>();
-  /** The sum of their `bytes`. */
-  #bytes = 0;
+  readonly #withinRevisions: Scans;
+  readonly #forward: Scans;
   /**
    * Newest first. Keys that were written together are often read together, and a list needs two rows for each key: that
    * of its next change, and that of its record.
@@ -68,7 +119,8 @@ export class ChangeIndex {
 
   constructor(state: Rows, bytesMax: Bound) {
     this.#state = state;
-    this.#bytesMax = bytesMax;
+    this.#withinRevisions = new Scans(bytesMax);
+    this.#forward = new Scans(bytesMax);
   }
 
   /** The key's change at this revision, if there is one. A search in a large revision ends before the part that `pausesAt` names. */
@@ -84,56 +136,50 @@ export class ChangeIndex {
       budget?.spend(1);
       return near;
     }
+    const scans = this.#withinRevisions;
+    const isOver = ({ next }: Scan): boolean => next.revision > revision || pausesAt?.(next.part) === true;
     // Most revisions have one row, and need no index.
     const found =
-      (this.#scans.has(revision) ? undefined : this.#read(key, revision, { revision, part: 0 }, budget)) ??
-      this.#search(
-        key,
-        revision,
-        ({ next }) => next.revision > revision || pausesAt?.(next.part) === true,
-        budget,
-      );
+      (scans.has(revision) ? undefined : this.#read(key, revision, { revision, part: 0 }, budget)) ??
+      this.#search(key, { scans, from: revision, isOver }, budget);
     return found?.revision === revision ? found : undefined;
   }
 
-  /** The key's first change from this revision on. Undefined if it is not found with about `work` more work. */
+  /** The key's first change from this revision on. Undefined if it is not found with about `work` more work, or within the memory limit. */
   firstFrom(key: Uint8Array, from: number, work: number, budget: WorkBudget): ChangeRecord | undefined {
-    if (work === 0 && !this.#scans.has(from)) return undefined;
-    const end = budget.spent + work;
-    return this.#search(key, from, () => budget.spent >= end, budget);
+    const [scans, end] = [this.#forward, budget.spent + work];
+    if (work === 0 && !scans.has(from)) return undefined;
+    return this.#search(
+      key,
+      { scans, from, isOver: (scan) => budget.spent >= end || scans.isFull(scan) },
+      budget,
+    );
   }
 
   /** Releases the scans that begin at or before this revision. */
   dropUpTo(revision: number): void {
-    for (const scan of this.#scans.values()) if (scan.from <= revision) this.#drop(scan);
+    this.#withinRevisions.dropUpTo(revision);
+    this.#forward.dropUpTo(revision);
   }
 
-  #search(
-    key: Uint8Array,
-    from: number,
-    isOver: (scan: Scan) => boolean,
-    budget?: WorkBudget,
-  ): ChangeRecord | undefined {
-    const name = keyText(key);
-    const scan = this.#use(from, name);
-    const known = scan.places.get(name);
-    if (known !== undefined) return this.#read(key, from, known, budget) ?? this.#decode(key, from, known);
+  #search(key: Uint8Array, { scans, from, isOver }: Search, budget?: WorkBudget): ChangeRecord | undefined {
+    const scan = scans.use(from);
+    for (const place of scan.places.candidates(key)) {
+      const known = this.#read(key, from, place, budget) ?? this.#decode(key, from, place);
+      if (known !== undefined) return known;
+    }
     if (isOver(scan)) return undefined;
     budget?.spend(SEEK_COST);
-    for (const { revision, part, events } of this.#rowsFrom(scan.next)) {
-      this.#makeRoom(scan, name);
-      const place = { revision, part };
+    for (const row of this.#rowsFrom(scan.next)) {
       let found: ChangeRecord | undefined;
-      for (const event of events) {
-        budget?.spend(1 + (event.record?.value.length ?? 0) / BYTES_PER_WORK);
+      for (const event of row.events) {
+        budget?.spend(1 + (event.key.length + (event.record?.value.length ?? 0)) / BYTES_PER_WORK);
         if (!isFirst(event, from)) continue;
-        const passed = keyText(event.key);
-        if (!covers(scan, passed) || scan.places.has(passed)) continue;
-        scan.places.set(passed, place);
-        this.#resize(scan, scan.bytes + ENTRY_BYTES + passed.length);
-        if (passed === name) found = event;
+        scan.places.add(event.key, row);
+        if (found === undefined && equalBytes(event.key, key)) found = event;
       }
-      scan.next = { revision, part: part + 1 };
+      scan.next = { revision: row.revision, part: row.part + 1 };
+      scans.recount(scan);
       if (found !== undefined || isOver(scan)) return found;
     }
     return undefined;
@@ -161,68 +207,6 @@ export class ChangeIndex {
     for (const row of this.#state.eventRows(revision, part))
       if (row.revision > revision || row.part >= part) yield row;
   }
-
-  /** A scan that does not cover the key starts over. After a key beyond its range, a list needs only later ones. */
-  #use(from: number, name: string): Scan {
-    const known = this.#scans.get(from);
-    if (known !== undefined && covers(known, name)) {
-      this.#scans.delete(from);
-      this.#scans.set(from, known);
-      return known;
-    }
-    if (known !== undefined) this.#drop(known);
-    const low = known === undefined || name < known.low ? "" : name;
-    const scan = {
-      from,
-      places: new Map(),
-      next: { revision: from, part: 0 },
-      low,
-      high: undefined,
-      bytes: 0,
-    };
-    this.#scans.set(from, scan);
-    this.#resize(scan, SCAN_BYTES);
-    this.#makeRoom(scan, name);
-    return scan;
-  }
-
-  #makeRoom(current: Scan, name: string): void {
-    while (this.#bytesMax.isExceededBy(this.#bytes)) {
-      const [oldest = current] = this.#scans.values();
-      // The small scans of a list's own lookups must not evict its large one.
-      const isLarge = oldest.bytes - SCAN_BYTES > this.#bytesMax.max / 2;
-      if (oldest === current || isLarge) this.#narrow(oldest, name);
-      else this.#drop(oldest);
-      if (oldest === current) return;
-    }
-  }
-
-  /** Keeps about half of the keys at most: those that a list reads next after `name`. */
-  #narrow(scan: Scan, name: string): void {
-    const ahead = [...scan.places.keys()].filter((passed) => passed >= name);
-    if (name > scan.low) scan.low = name;
-    // Sorting would stall the node. This is the median of keys that were written in order, and otherwise a random one.
-    if (ahead.length > scan.places.size / 2) scan.high = ahead[ahead.length >> 1];
-    for (const passed of scan.places.keys()) {
-      if (covers(scan, passed)) continue;
-      scan.places.delete(passed);
-      this.#resize(scan, scan.bytes - ENTRY_BYTES - passed.length);
-    }
-  }
-
-  #drop(scan: Scan): void {
-    this.#resize(scan, 0);
-    this.#scans.delete(scan.from);
-  }
-
-  #resize(scan: Scan, bytes: number): void {
-    this.#bytes += bytes - scan.bytes;
-    scan.bytes = bytes;
-  }
-}
-
-function covers({ low, high }: Scan, name: string): boolean {
-  return name >= low && (high === undefined || name < high);
 }
 
 /** Whether a change is its key's first one from this revision on. */

@@ -1,5 +1,5 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
-import type { KeyRecord } from "../key-record.ts";
+import type { KeyInterval, KeyRecord } from "../key-record.ts";
 import type { Author } from "./authors.ts";
 import type { WorkBudget } from "./work-budget.ts";
 
@@ -51,6 +51,8 @@ export interface EventReader {
   readonly revision: number;
   /** The highest compacted revision, or 0 if nothing is compacted. */
   readonly compacted: number;
+  /** The creates and deletes of recent revisions. */
+  readonly growth: Growth;
   /** Yields changes in order, starting at `from`, which must be above `compacted`. */
   events(from: number): Iterable<ChangeRecord>;
   /** Like `events`, but yields rows, so a reader can pause within a large revision and resume at a `part`. */
@@ -76,6 +78,22 @@ export interface EventReader {
   newest(key: Uint8Array): number;
   /** Undefined if the change has no author or the name is no longer retained. */
   authorOf(change: ChangeRecord): Author | undefined;
+}
+
+/** Consecutive revisions up to `last`, and their effect on a count. `growth` is undefined if their changes must be read. */
+export interface Stretch {
+  readonly last: number;
+  readonly growth: number | undefined;
+}
+
+export interface Growth {
+  /** Nothing is known about this revision and earlier ones. */
+  readonly since: number;
+  /**
+   * The stretch that begins at a revision. Each create and delete in the interval counts with the weight of its revision.
+   * From `from` on, the weight must never return to an earlier value.
+   */
+  stretchFrom(from: number, interval: KeyInterval, weightAt: (revision: number) => number): Stretch;
 }
 
 /** How far a `seek` has come. If other reads evict its scan from the cache, the next call finishes in one step, so that they cannot starve it. */

@@ -17,11 +17,13 @@
 import { assert, present } from "../../base/assert.ts";
 import { BOUNDS } from "../../base/bounds.ts";
 import type { KeyRecord } from "../key-record.ts";
+import type { SlotEffects } from "../slot-effects.ts";
 import type { AppliedState } from "../state.ts";
 import type { Author, Authors } from "./authors.ts";
 import { ChangeIndex, SEEK_COST } from "./change-index.ts";
 import type { ChangeRecord, ChangeRow, EventReader, SeekCursor } from "./change-record.ts";
 import { asInEffect, replacesRecord, touchedKey } from "./change-record.ts";
+import { GrowthSpans } from "./growth-spans.ts";
 import { firstChangeFrom } from "./revision-at.ts";
 import type { WorkBudget } from "./work-budget.ts";
 
@@ -34,6 +36,7 @@ export interface EventMarks {
 
 /** Reads retained changes from the state's rows. It never returns a compacted change. */
 export class EventHistory implements EventReader {
+  readonly growth: GrowthSpans;
   readonly #state: AppliedState;
   readonly #marks: EventMarks;
   readonly #index: ChangeIndex;
@@ -45,6 +48,7 @@ export class EventHistory implements EventReader {
   /** The caller must keep `marks` in sync with `state`. */
   constructor(state: AppliedState, marks: EventMarks, bounds = BOUNDS) {
     this.#index = new ChangeIndex(state, bounds.changeIndexBytes);
+    this.growth = new GrowthSpans(marks.revision, bounds.growthSpans);
     this.#state = state;
     this.#marks = marks;
   }
@@ -57,8 +61,9 @@ export class EventHistory implements EventReader {
     return this.#marks.compacted;
   }
 
-  /** Frees what was cached about revisions that have been compacted since the last call. */
-  releaseCompacted(): void {
+  /** Call for each applied slot. It also frees what was cached about revisions that the slot has compacted. */
+  onApplied(effects: SlotEffects): void {
+    this.growth.add(effects);
     if (this.compacted > this.#released) this.#index.dropUpTo(this.compacted);
     this.#released = this.compacted;
   }

@@ -252,6 +252,7 @@ function optionalBytes(flags: number): number {
 function readRecord(reader: FieldReader, modRevision: number): KeyRecord {
   const createRevision = reader.safeInteger();
   const version = reader.safeInteger();
-  const leaseIds = LEASE_IDS.read(reader);
-  return { value: reader.bytes(), createRevision, modRevision, version, ...leaseIds };
+  const { leaseId, wideLeaseId } = LEASE_IDS.read(reader);
+  const record = { value: reader.bytes(), createRevision, modRevision, version, leaseId };
+  return wideLeaseId === undefined ? record : { ...record, wideLeaseId };
 }

@@ -43,6 +43,11 @@ export function isTombstone(known: object | number): known is number {
   return typeof known === "number";
 }
 
+/** The revision of an item's last change. */
+export function newestOf(known: ListedHead | number): number {
+  return isTombstone(known) ? known : known.modRevision;
+}
+
 /** The work of visiting an item of `KnownKeys`. */
 export function workOf(known: ListedHead | number): number {
   return 1 + (isTombstone(known) ? 0 : (known.value?.length ?? 0) / BYTES_PER_WORK);

@@ -18,21 +18,25 @@ export interface Standing {
  * Incrementally finds a key's state at a revision by locating its next change. It alternates between two searches:
  * backwards through the key's own changes, and forwards through all changes from the revision. The first is fast for a
  * key that rarely changes. The second is fast for one that changes often, and all keys share it, so a list scans each
- * change at most once for each range of keys that fits into the index (`change-index.ts`).
+ * change at most once. The keys that do not fit into its index (`change-index.ts`) are left to the first search.
  */
 export class NextChange {
   readonly #events: EventReader;
   readonly #key: Uint8Array;
   readonly #revision: number;
   readonly #cursor = { part: 0 };
-  /** The key's earliest known change above the revision, as stored. Undefined before the first step. */
+  /** The key's earliest known change above the revision, as stored. */
   #earliest: number | undefined;
 
-  /** `revision` must be at least `compacted`, now and at each call of `run`. */
-  constructor(events: EventReader, key: Uint8Array, revision: number) {
+  /**
+   * `revision` must be at least `compacted`, now and at each call of `run`. `later` saves a lookup, if the caller knows a
+   * change of the key above `revision`.
+   */
+  constructor(events: EventReader, key: Uint8Array, revision: number, later?: number) {
     this.#events = events;
     this.#key = key;
     this.#revision = revision;
+    this.#earliest = later;
   }
 
   /** Returns undefined if the work budget runs out. */

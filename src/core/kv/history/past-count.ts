@@ -1,7 +1,7 @@
 import type { Bound } from "../../base/bounds.ts";
 import type { KeyInterval, ListedHead } from "../key-record.ts";
 import type { Counted } from "../state.ts";
-import { type HeadLists, isTombstone, knownHeads, workOf } from "./known-keys.ts";
+import { type HeadLists, isTombstone, knownHeads, newestOf, workOf } from "./known-keys.ts";
 import { NextChange } from "./next-change.ts";
 import type { PastSource } from "./past-record.ts";
 import type { WorkBudget } from "./work-budget.ts";
@@ -65,7 +65,7 @@ export class PastCount {
     const { revision } = this.query;
     if (isTombstone(known) && known <= revision) return false;
     if (!isTombstone(known) && known.createRevision <= revision) return true;
-    const search = this.#search ?? new NextChange(this.#source.events, key, revision);
+    const search = this.#search ?? new NextChange(this.#source.events, key, revision, newestOf(known));
     const next = search.run(budget);
     this.#search = next === undefined ? search : undefined;
     return next && next.replacedBy !== "absent" && next.replacedBy !== "none";

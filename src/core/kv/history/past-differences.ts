@@ -4,7 +4,7 @@ import type { KeyRecord } from "../key-record.ts";
 import type { RangeQuery } from "../read-range.ts";
 import type { StateReader } from "../state.ts";
 import type { ChangeRecord } from "./change-record.ts";
-import { type HeadLists, isTombstone, knownHeads, workOf } from "./known-keys.ts";
+import { type HeadLists, knownHeads, newestOf, workOf } from "./known-keys.ts";
 import { NextChange } from "./next-change.ts";
 import { type FoundRecord, PastRecord, type PastSource } from "./past-record.ts";
 import { BYTES_PER_WORK, type WorkBudget } from "./work-budget.ts";
@@ -93,7 +93,7 @@ export class PastDifferences {
       this.#start = key;
       if (this.#searches === undefined && this.#isFull()) return this.#page(key);
       if (budget.isSpent) return undefined;
-      const newest = isTombstone(known) ? known : known.modRevision;
+      const newest = newestOf(known);
       if (newest > since && (includes?.(key) ?? true)) {
         const outcome = this.#compare(key, newest, budget);
         if (outcome !== "done") return outcome;

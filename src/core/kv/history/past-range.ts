@@ -5,7 +5,7 @@ import type { KeyRecord } from "../key-record.ts";
 import { type RangeAnswer, RangePage, type RangeQuery } from "../read-range.ts";
 import type { StateReader } from "../state.ts";
 import type { ChangeRecord } from "./change-record.ts";
-import { isTombstone, knownRecords, type RecordLists } from "./known-keys.ts";
+import { isTombstone, knownRecords, newestOf, type RecordLists } from "./known-keys.ts";
 import { type FoundRecord, PastRecord, type PastSource } from "./past-record.ts";
 import type { WorkBudget } from "./work-budget.ts";
 
@@ -73,7 +73,7 @@ export class PastRange {
     if (includes?.(key) === false) return { kind: "known", record: undefined };
     if (isTombstone(known) && known <= revision) return { kind: "known", record: undefined };
     if (!isTombstone(known) && known.modRevision <= revision) return { kind: "known", record: known };
-    const search = this.#search ?? new PastRecord(this.#source, key, revision);
+    const search = this.#search ?? new PastRecord(this.#source, key, revision, newestOf(known));
     assert(equalBytes(search.key, key), "I18: a key with a change in the window has a record or a tombstone");
     const found = search.run(budget);
     this.#search = found === undefined ? search : undefined;

@@ -22,11 +22,11 @@ export class PastRecord {
   readonly #source: PastSource;
   readonly #next: NextChange;
 
-  /** `revision` must be at least `compacted` on every call to `run`. */
-  constructor(source: PastSource, key: Uint8Array, revision: number) {
+  /** `revision` must be at least `compacted` on every call to `run`. `later` is as for `NextChange`. */
+  constructor(source: PastSource, key: Uint8Array, revision: number, later?: number) {
     this.key = key;
     this.#source = source;
-    this.#next = new NextChange(source.events, key, revision);
+    this.#next = new NextChange(source.events, key, revision, later);
   }
 
   /** Returns undefined if the work budget runs out. */

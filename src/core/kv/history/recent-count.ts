@@ -1,6 +1,7 @@
-import { isInInterval } from "../key-record.ts";
+import { isInInterval, type KeyInterval } from "../key-record.ts";
 import type { ChangeReader, Counted, StoredCount } from "../state.ts";
-import type { ChangeRecord } from "./change-record.ts";
+import { SEEK_COST } from "./change-index.ts";
+import { growthBy } from "./growth-spans.ts";
 import type { HeadLists } from "./known-keys.ts";
 import { type CountQuery, PastCount } from "./past-count.ts";
 import type { PastSource } from "./past-record.ts";
@@ -15,11 +16,16 @@ const REVISION_WORK_MAX = 4_000;
 
 type Source = PastSource<HeadLists & Pick<ChangeReader, "countStored">>;
 
+type Outcome = "done" | "paused" | "given-up";
+
 /** An on-disk key count and the progress of its correction. */
 interface Correction {
   readonly stored: StoredCount;
-  /** The next revision to read, and the last one. */
+  /** The keys that `stored` covers. */
+  readonly counted: KeyInterval;
+  /** The next revision to consider. */
   next: number;
+  /** The revision when the count began. Later changes have no effect on it. */
   readonly last: number;
   /** Net adjustment to the count from the revisions read so far. */
   growth: number;
@@ -28,7 +34,8 @@ interface Correction {
 
 /**
  * Counts the keys of an interval as of a revision, without visiting each key. Storage counts the keys at its own
- * revision, and the count is corrected using the changes since the lower of the two. Falls back to a `PastCount` scan
+ * revision, and the count is corrected by the creates and deletes since the lower of the two. They are read only where
+ * `GrowthSpans` cannot tell their effect. Falls back to a `PastCount` scan
  * if those changes are compacted or more expensive than the keys. Shard moves leave no changes, so this works only for
  * unsharded stores.
  */
@@ -59,18 +66,35 @@ export class RecentCount {
     const stored = this.#source.state.countStored?.(this.query, STORED_KEYS_FACTOR * workMax.max);
     budget.spend((stored?.keys ?? 0) / STORED_KEYS_PER_WORK);
     const [first, last] = [Math.min(revision, stored?.revision ?? 0), this.#source.events.revision];
-    if (stored === undefined || last - first > stored.keys) return new PastCount(this.#source, this.query);
-    return { stored, next: first + 1, last, growth: 0, workLeft: stored.keys };
+    const unsummed = Math.min(last, this.#source.events.growth.since) - first;
+    if (stored === undefined || unsummed > stored.keys) return new PastCount(this.#source, this.query);
+    const counted = { start: this.query.start, end: stored.nextKey ?? this.query.end };
+    return { stored, counted, next: first + 1, last, growth: 0, workLeft: stored.keys };
   }
 
-  #correct(correction: Correction, budget: WorkBudget): "done" | "paused" | "given-up" {
+  #correct(correction: Correction, budget: WorkBudget): Outcome {
+    const { stored, counted } = correction;
+    const weightAt = (revision: number): number =>
+      Number(revision <= this.query.revision) - Number(revision <= stored.revision);
+    while (correction.next <= correction.last) {
+      if (budget.isSpent) return "paused";
+      const { last, growth } = this.#source.events.growth.stretchFrom(correction.next, counted, weightAt);
+      budget.spend(SEEK_COST);
+      const outcome =
+        growth === undefined ? this.#read(correction, Math.min(last, correction.last), budget) : "done";
+      if (outcome !== "done") return outcome;
+      correction.growth += growth ?? 0;
+      correction.next = last + 1;
+    }
+    return "done";
+  }
+
+  #read(correction: Correction, last: number, budget: WorkBudget): Outcome {
     const { events } = this.#source;
-    if (correction.next > correction.last) return "done";
     if (correction.next <= events.compacted) return "given-up";
-    const counted = { start: this.query.start, end: correction.stored.nextKey ?? this.query.end };
     let revisionWork = 0;
     for (const change of events.events(correction.next)) {
-      if (change.revision > correction.last) break;
+      if (change.revision > last) break;
       if (change.revision > correction.next) {
         correction.next = change.revision;
         revisionWork = 0;
@@ -83,13 +107,9 @@ export class RecentCount {
       if (revisionWork > REVISION_WORK_MAX || correction.workLeft < 0) return "given-up";
       const isWanted = (change.effectiveRevision ?? change.revision) <= this.query.revision;
       const isCounted = change.revision <= correction.stored.revision;
-      if (isInInterval(change.key, counted))
+      if (isInInterval(change.key, correction.counted))
         correction.growth += (Number(isWanted) - Number(isCounted)) * growthBy(change);
     }
     return "done";
   }
-}
-
-function growthBy({ record, revision }: ChangeRecord): number {
-  return record === undefined ? -1 : Number(record.createRevision === revision);
 }

@@ -1,22 +1,24 @@
 import { assert, unreachable } from "../../base/assert.ts";
+import { compareBytes, copyBytes, EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Slot } from "../../base/ids.ts";
 import { FLUSH_BYTES_MAX, FLUSH_ROWS_MAX } from "../../base/limits.ts";
 import { SerialMap } from "../../base/serial-map.ts";
 import type { KeyInterval } from "../key-record.ts";
-import { keyText, textBytes } from "../key-text.ts";
+import { keyHash, keyText } from "../key-text.ts";
 import type { MustPause, Pausable } from "../pausable.ts";
 import { resultBytes } from "../result-memory.ts";
 import type { Row, SlotEffects } from "../slot-effects.ts";
 import type { MachineMeta, TombstoneRow } from "../state.ts";
 import type { FlushBatch } from "./flush-batch.ts";
+import { NOWHERE } from "./key-index.ts";
 import { PackedChanges } from "./packed-changes.ts";
 
 /** Deletes from smaller slots are cheap for a range scan to skip. */
 const LARGE_SLOT_ROWS = 5_000;
 
 interface DeletedSpan {
-  low: string;
-  high: string;
+  low: Uint8Array;
+  high: Uint8Array;
   count: number;
 }
 
@@ -42,9 +44,9 @@ export class Generation {
   readonly #principals = new Map<string, Row>();
   readonly #audit = new Map<number, Row>();
   readonly #side = new Map<number, Row>();
-  /** The revision of each key's tombstone. A large delete has many, and a row would take several times the memory. */
-  readonly #tombstones = new Map<string, number | undefined>();
-  /** For each slot that deleted many keys: the count, and the lowest and highest key as strings. */
+  /** The revision of each tombstone, by its key's number in `changes`. A large delete has many, and rows would take far more memory. */
+  readonly #tombstones = new Map<number, number | undefined>();
+  /** For each slot that deleted many keys: the count, and the lowest and highest key. */
   readonly #largeDeletes: DeletedSpan[] = [];
   #watermark: Slot;
   #meta: MachineMeta | undefined;
@@ -62,16 +64,16 @@ export class Generation {
 
   /** A key's tombstone row; undefined when these slots did not change it. */
   tombstone(key: Uint8Array): TombstoneRow | undefined {
-    const text = this.#tombstones.size === 0 ? undefined : keyText(key);
-    if (text === undefined || !this.#tombstones.has(text)) return undefined;
-    return { table: "tombstones", key, revision: this.#tombstones.get(text) };
+    const number = this.#tombstones.size === 0 ? NOWHERE : this.changes.numberOf(key, keyHash(key));
+    if (!this.#tombstones.has(number)) return undefined;
+    return { table: "tombstones", key, revision: this.#tombstones.get(number) };
   }
 
   /** Upper bound on the keys in the interval removed by these slots' large deletes. */
   deletesIn({ start, end }: KeyInterval): number {
     let sum = 0;
     for (const { low, high, count } of this.#largeDeletes)
-      if (keyText(start) <= high && (end === undefined || low < keyText(end))) sum += count;
+      if (compareBytes(start, high) <= 0 && (end === undefined || compareBytes(low, end) < 0)) sum += count;
     return sum;
   }
 
@@ -103,13 +105,15 @@ export class Generation {
     this.#bytes += SLOT_BYTES;
     // Otherwise the first range read would have to collect all keys of a large slot at once.
     if (effects.rows.length > FLUSH_ROWS_MAX) this.changes.keepOrder();
-    const deleted = effects.rows.length > LARGE_SLOT_ROWS ? { low: "", high: "", count: 0 } : undefined;
+    const deleted =
+      effects.rows.length > LARGE_SLOT_ROWS ? { low: EMPTY_BYTES, high: EMPTY_BYTES, count: 0 } : undefined;
     for (const row of effects.rows) {
       this.#addRow(row);
-      if (deleted !== undefined && row.table === "tombstones") widen(deleted, keyText(row.key));
+      if (deleted !== undefined && row.table === "tombstones") widen(deleted, row.key);
       if (mustPause()) yield;
     }
-    if (deleted !== undefined) this.#largeDeletes.push(deleted);
+    if (deleted !== undefined)
+      this.#largeDeletes.push({ ...deleted, low: copyBytes(deleted.low), high: copyBytes(deleted.high) });
   }
 
   flushBatch(): FlushBatch {
@@ -125,9 +129,13 @@ export class Generation {
 
   /** An already compacted tombstone becomes a removal. */
   #addTombstones(rows: Row[], compacted: number): void {
-    for (const [text, revision] of this.#tombstones) {
+    for (const [number, revision] of this.#tombstones) {
       const isForgotten = revision !== undefined && revision <= compacted;
-      rows.push({ table: "tombstones", key: textBytes(text), revision: isForgotten ? undefined : revision });
+      rows.push({
+        table: "tombstones",
+        key: this.changes.keyOf(number),
+        revision: isForgotten ? undefined : revision,
+      });
     }
   }
 
@@ -152,12 +160,17 @@ export class Generation {
         this.#bytes += row.body?.length ?? 0;
         return this.#set(row.table === "audit" ? this.#audit : this.#side, row.id, row);
       case "tombstones":
-        this.#tombstones.set(keyText(row.key), row.revision);
-        this.#bytes += ROW_BYTES + row.key.length;
-        return;
+        return this.#addTombstone(row);
       default:
         unreachable(row);
     }
+  }
+
+  #addTombstone({ key, revision }: TombstoneRow): void {
+    const number = this.changes.numberOf(key, keyHash(key));
+    assert(number !== NOWHERE, "a tombstone follows the change of its key");
+    this.#tombstones.set(number, revision);
+    this.#bytes += ROW_BYTES + key.length;
   }
 
   #set<Id, Kept extends Row>(table: Map<Id, Kept>, id: Id, row: Kept): void {
@@ -187,7 +200,7 @@ function executedBytes({ records = [] }: ExecutedRow): number {
   return bytes;
 }
 
-function widen(span: DeletedSpan, key: string): void {
-  if (span.count++ === 0 || key < span.low) span.low = key;
-  if (key > span.high) span.high = key;
+function widen(span: DeletedSpan, key: Uint8Array): void {
+  if (span.count++ === 0 || compareBytes(key, span.low) < 0) span.low = key;
+  if (compareBytes(key, span.high) > 0) span.high = key;
 }

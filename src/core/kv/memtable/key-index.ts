@@ -8,13 +8,6 @@ const CELLS_MIN = 8;
 const PROBES_MAX = 16;
 export const NOWHERE = -1;
 
-/** FNV-1a, with the upper bits folded into the lower ones. The key is in [start, end). */
-export function keyHash(bytes: Uint8Array, start = 0, end = bytes.length): number {
-  let hash = 0x811c9dc5 | 0;
-  for (let at = start; at < end; at++) hash = Math.imul(hash ^ (bytes[at] as number), 0x01000193);
-  return hash ^ (hash >>> 15);
-}
-
 /** Gives the index access to the keys, which its owner stores. */
 export interface NumberedKeys {
   keyOf(number: number): Uint8Array;

@@ -13,11 +13,11 @@ import {
 } from "../history/event-layout.ts";
 import type { FastChange, FastPut } from "../history/fast-puts.ts";
 import type { KeyHead, KeyInterval, KeyRecord } from "../key-record.ts";
-import { keyText, textBytes } from "../key-text.ts";
+import { keyHash, keyText, textBytes } from "../key-text.ts";
 import { SortedList } from "../sorted-list.ts";
 import type { EventRow, KeyRow } from "../state.ts";
 import { KeyHeads, SHORT_KEY_BYTES_MAX } from "./key-heads.ts";
-import { KeyIndex, keyHash, NOWHERE, type NumberedKeys } from "./key-index.ts";
+import { KeyIndex, NOWHERE, type NumberedKeys } from "./key-index.ts";
 import {
   BLOCK_BYTES_MAX,
   blockAt,

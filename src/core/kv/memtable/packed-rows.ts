@@ -139,8 +139,7 @@ export class PackedKeyRow implements KeyRow {
 
   get record(): KeyRecord | undefined {
     const record = readEventRecord(this.#change());
-    if (record === undefined) return undefined;
-    return { ...record, value: newCopy(record.value) };
+    return record && Object.assign(record, { value: newCopy(record.value) });
   }
 
   /** Unlike `record`, does not copy the value. */

@@ -59,6 +59,7 @@ export function changesSinceArrival(
     get compacted() {
       return Math.max(events.compacted, arrival - 1);
     },
+    growth: events.growth,
     events: (from) => events.events(from),
     rows: (from, part) => events.rows(from, part),
     at: (key, revision, budget) => events.at(key, revision, budget),

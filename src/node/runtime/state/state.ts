@@ -356,7 +356,7 @@ export class State {
       this.deleted.keyBytes += row.key.length;
       this.deleted.revision = Math.max(this.deleted.revision, row.revision);
     }
-    events.releaseCompacted();
+    events.onApplied(effects);
     backlog.shift();
     return outcomes;
   }

@@ -65,6 +65,12 @@ const POOLED_VALUES = {
   },
 };
 
+/** Replaces lmdb's own, which makes a Buffer for each key. Every view of such a small one costs another allocation. */
+const POOLED_KEYS = {
+  readKey: (shared: Uint8Array, start: number, end: number) =>
+    newCopy(new Uint8Array(shared.buffer, shared.byteOffset + start, end - start)),
+};
+
 /** lmdb's type definitions omit these fields. */
 type Statistics = Readonly<
   Record<
@@ -138,7 +144,7 @@ export class LmdbEnvironment implements Environment {
   #openTable(name: string, create: boolean): boolean {
     const options = { name, create, encoding: "binary", keyEncoding: "binary", ...POOLED_VALUES } as const;
     const table: Table | undefined = this.#root.openDB<Uint8Array, Uint8Array>(options);
-    if (table !== undefined) this.#tables.set(name, table);
+    if (table !== undefined) this.#tables.set(name, Object.assign(table, POOLED_KEYS));
     return table !== undefined;
   }
 

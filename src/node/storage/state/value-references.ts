@@ -67,7 +67,7 @@ export class ValueReferences {
   /** The whole record, in a new buffer. */
   resolve(key: Uint8Array, sealed: Uint8Array): KeyRecord {
     const record = this.#record(key, sealed);
-    return { ...record, value: newCopy(record.value) };
+    return Object.assign(record, { value: newCopy(record.value) });
   }
 
   /** Returns any row in snapshot format. */

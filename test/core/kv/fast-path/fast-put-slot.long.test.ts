@@ -13,8 +13,8 @@ import {
 import { EVENT_ROW_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../../../src/core/base/limits.ts";
 import type { Operation } from "../../../../src/core/kv/command.ts";
 import { encodeBindings } from "../../../../src/core/kv/exactly-once/bindings.ts";
+import { keyHash } from "../../../../src/core/kv/key-text.ts";
 import { Machine } from "../../../../src/core/kv/machine.ts";
-import { keyHash } from "../../../../src/core/kv/memtable/key-index.ts";
 import { Overlay } from "../../../../src/core/kv/memtable/overlay.ts";
 import { OwnedShards } from "../../../../src/core/kv/shards/owned-shards.ts";
 import { ALL_SHARDS, shardBit, shardOf } from "../../../../src/core/kv/shards/shard.ts";

@@ -10,7 +10,10 @@ import { fc } from "../../../framework/fast-check.ts";
 import { text } from "../../../framework/fixtures/test-state.ts";
 
 /** Long enough that a revision takes several rows. */
-const KEYS = Array.from({ length: 12 }, (_, index) => text(`${index}`.padEnd(500)));
+const NAMES = Array.from({ length: 10 }, (_, index) => `${index}`.padEnd(500));
+/** These two have the same hash. */
+const TWINS = ["costarring", "liquid"].map((name) => name + " ".repeat(500));
+const KEYS = [...NAMES, ...TWINS].map(text);
 const someKey = fc.constantFrom(...KEYS);
 const someSlots = fc.array(
   fc.array(fc.uniqueArray(someKey, { minLength: 1 }), { minLength: 1, maxLength: 3 }),
@@ -49,7 +52,7 @@ t.test("lookups in any order agree with a plain search, whatever the index has d
         const first = all.find((one) => one.revision >= from && equalBytes(one.key, key));
         deepStrictEqual(index.firstFrom(key, from, work, budget) ?? first, first);
         deepStrictEqual(index.at(key, from), first?.revision === from ? first : undefined);
-        if (work === 30) deepStrictEqual(index.firstFrom(key, from, 1e9, budget), first);
+        if (work === 30 && bytesMax > 2000) deepStrictEqual(index.firstFrom(key, from, 1e9, budget), first);
       }
     }),
     { numRuns: 300 },

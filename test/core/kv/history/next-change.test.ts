@@ -1,10 +1,11 @@
-import { deepStrictEqual } from "node:assert/strict";
+import { deepStrictEqual, ok } from "node:assert/strict";
 import t from "tap";
 import { BOUNDS, Bound } from "../../../../src/core/base/bounds.ts";
-import { replacesRecord } from "../../../../src/core/kv/history/change-record.ts";
+import { type ChangeRecord, replacesRecord } from "../../../../src/core/kv/history/change-record.ts";
 import { EventHistory } from "../../../../src/core/kv/history/event-history.ts";
 import { NextChange, type Standing } from "../../../../src/core/kv/history/next-change.ts";
 import { WorkBudget } from "../../../../src/core/kv/history/work-budget.ts";
+import type { KeyRecord } from "../../../../src/core/kv/key-record.ts";
 import { fc } from "../../../framework/fast-check.ts";
 import { put, putAll, text } from "../../../framework/fixtures/test-state.ts";
 import { Recorded } from "../recorded.ts";
@@ -109,26 +110,43 @@ t.test("the keys of a list share one scan, however often and in whatever order t
   t.ok(cost(200, true) < 1.5 * 200 * keys.length, "at worst, each change is read about once");
 });
 
-t.test("the number of versions does not matter either if the keys outgrow the index", async (t) => {
-  const keys = Array.from({ length: 300 }, (_, index) => `k${1000 + index}`);
-  const costs = (versions: number, stride: number): number[] => {
-    const recorded = new Recorded();
-    const puts = keys.map((_, index) => put(`k${1000 + ((index * stride) % keys.length)}`, "x"));
-    for (let round = 0; round <= versions; round++)
-      for (let at = 0; at < puts.length; at += 10) recorded.apply(puts.slice(at, at + 10));
-    const marks = { revision: recorded.events.revision, compacted: 0, authors: { named: () => undefined } };
-    const events = new EventHistory(recorded.state, marks, {
-      ...BOUNDS,
-      changeIndexBytes: new Bound(10_000),
-    });
-    return [keys, keys, keys.slice(0, 1)].map((read) => {
-      const budget = new WorkBudget(new Bound(Number.POSITIVE_INFINITY));
-      const found = read.map((key) => new NextChange(events, text(key), keys.length).run(budget)?.last);
-      t.ok(found.every((last) => last !== undefined && last > 0 && last <= keys.length));
-      return budget.spent;
-    });
-  };
-  for (const stride of [1, 113]) t.same(costs(40, stride), costs(20, stride), "two lists and a get");
+/** The work of readers that take turns, each listing all keys as of its own early round of updates. */
+function costOfLists({ keys = 300, keyBytes = 5, versions = 3, readers = 1, indexBytes = 200_000 }): number {
+  const recorded = new Recorded();
+  const names = Array.from({ length: keys }, (_, index) => `k${1000 + index}`.padEnd(keyBytes));
+  const shuffled = names.map((_, index) => names[(index * 113) % keys]!);
+  const ends: number[] = [];
+  for (let round = 0; round < readers + versions; round++) {
+    for (let at = 0; at < keys; at += 100)
+      recorded.apply([putAll(Object.fromEntries(shuffled.slice(at, at + 100).map((key) => [key, "x"])))]);
+    ends.push(recorded.events.revision);
+  }
+  const marks = { revision: recorded.events.revision, compacted: 0, authors: { named: () => undefined } };
+  const events = new EventHistory(recorded.state, marks, {
+    ...BOUNDS,
+    changeIndexBytes: new Bound(indexBytes),
+  });
+  const budget = new WorkBudget(new Bound(Number.POSITIVE_INFINITY));
+  for (const key of names)
+    for (const revision of ends.slice(0, readers)) {
+      const { last, replacedBy } = new NextChange(events, text(key), revision).run(budget)!;
+      const record = events.replacedBy(replacedBy as ChangeRecord, budget) as KeyRecord;
+      ok(last > revision - keys / 100 && last <= revision && record.modRevision === last);
+    }
+  return budget.spent;
+}
+
+t.test("lists of keys that changed in random order cost no more than their input", async (t) => {
+  for (const shape of [{ keyBytes: 1500 }, { readers: 3 }, { keyBytes: 1500, readers: 2 }]) {
+    const [small, large] = [300, 1200].map((keys) => costOfLists({ ...shape, keys }));
+    t.ok(large! < 5 * small!, `${JSON.stringify(shape)}: ${small} and ${large}`);
+  }
+  const [few, many] = [5, 20].map((versions) => costOfLists({ keys: 300, versions }));
+  t.ok(many! < 1.5 * few!, `the number of versions hardly matters: ${few} and ${many}`);
+});
+
+t.test("keys that do not fit into the index are still found", async (t) => {
+  t.ok(costOfLists({ keys: 300, indexBytes: 1 }) > costOfLists({ keys: 300 }));
 });
 
 t.test("a key is found in a large revision in steps, even if another search evicts its scan", async (t) => {

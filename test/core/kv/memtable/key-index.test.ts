@@ -1,7 +1,8 @@
 import { deepStrictEqual } from "node:assert/strict";
 import t from "tap";
 import { equalBytes } from "../../../../src/core/base/bytes.ts";
-import { KeyIndex, keyHash, NOWHERE } from "../../../../src/core/kv/memtable/key-index.ts";
+import { keyHash } from "../../../../src/core/kv/key-text.ts";
+import { KeyIndex, NOWHERE } from "../../../../src/core/kv/memtable/key-index.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
 import { text } from "../../../framework/fixtures/test-state.ts";
 

@@ -1,3 +1,4 @@
+import { BOUNDS } from "../../../../src/core/base/bounds.ts";
 import { equalBytes } from "../../../../src/core/base/bytes.ts";
 import { firstAtLeast } from "../../../../src/core/base/lists.ts";
 import {
@@ -6,11 +7,13 @@ import {
   type EventReader,
   replacesRecord,
 } from "../../../../src/core/kv/history/change-record.ts";
+import { GrowthSpans } from "../../../../src/core/kv/history/growth-spans.ts";
 import type { KeyRecord } from "../../../../src/core/kv/key-record.ts";
 import { text } from "../../../framework/fixtures/test-state.ts";
 
 /** An in-memory history for tests. It counts the changes that are read. */
 export class EventLog implements EventReader {
+  readonly growth = new GrowthSpans(0, BOUNDS.growthSpans);
   readonly all: ChangeRecord[] = [];
   revision = 0;
   compacted = 0;
