@@ -135,10 +135,10 @@ import type { Watch } from "./watches/watch.ts";
 import type { WatchPosition } from "./watches/watch-position.ts";
 import { Watches, watchedInterval } from "./watches/watches.ts";
 
-/** The permissions of a restricted view, and the parts that it shares with its parent client. */
-type Restriction = Pick<ClientSession, "rights" | "proxy" | "calls" | "writer"> & {
-  readonly updates: UpdateQueue;
-};
+/** The parts that a client shares with its views. */
+type Shared = Pick<ClientSession, "calls" | "writer" | "polls"> & { readonly updates: UpdateQueue };
+/** The permissions of a restricted view. */
+type Restriction = Pick<ClientSession, "rights" | "proxy"> & { readonly shared: Shared };
 
 export type Seams = Pick<ClientSystem, "clock" | "timers" | "random" | "bounds" | "warn">;
 /** A client uses the network unless another transport is supplied. */
@@ -151,8 +151,7 @@ type System = ClientSystem | (Seams & { readonly calls: Calls });
  */
 export class Client {
   readonly #calls: Calls;
-  readonly #writer: Writer;
-  readonly #updates: UpdateQueue;
+  readonly #shared: Shared;
   readonly #caller: Caller;
   readonly #options: ClientOptions;
   readonly #system: System;
@@ -173,15 +172,12 @@ export class Client {
     this.#options = options;
     this.#system = system;
     this.#view = limits;
-    this.#calls =
-      limits?.calls ??
-      ("calls" in system ? system.calls : new Dispatcher(options.endpoints, system, options));
-    const { clock, timers, random, bounds = BOUNDS } = system;
+    this.#shared = limits?.shared ?? newShared(options, system);
+    const { calls, writer, polls } = this.#shared;
+    this.#calls = calls;
+    const { clock, timers, bounds = BOUNDS } = system;
     const { rights, proxy } = limits ?? {};
-    const calls = this.#calls;
-    this.#writer = limits?.writer ?? new Writer(random.bytes(CLIENT_BYTES), calls.time, clock);
-    this.#updates = limits?.updates ?? new UpdateQueue(timers);
-    const caller = new Caller({ calls, writer: this.#writer, clock, timers, bounds, options, rights, proxy });
+    const caller = new Caller({ calls, writer, polls, clock, timers, bounds, options, rights, proxy });
     this.#caller = caller;
     this.operator = new Operator(caller);
     this.shards = new Shards(caller, calls.directory);
@@ -197,13 +193,7 @@ export class Client {
    * client open.
    */
   limitedTo(rights: Rights): Client {
-    const limits = {
-      rights: ownCopy(rights),
-      calls: this.#calls,
-      writer: this.#writer,
-      updates: this.#updates,
-    };
-    return new Client(this.#options, this.#system, limits);
+    return new Client(this.#options, this.#system, { rights: ownCopy(rights), shared: this.#shared });
   }
 
   /**
@@ -211,13 +201,8 @@ export class Client {
    * `rights`, and records `source` in the audit trail. A view of a restricted view keeps its permissions.
    */
   onBehalfOf({ rights, source, memory }: Proxied & { readonly rights?: Rights | undefined }): Client {
-    const limits = {
-      rights: this.#view?.rights ?? rights,
-      calls: this.#calls,
-      writer: this.#writer,
-      updates: this.#updates,
-    };
-    return new Client(this.#options, this.#system, { ...limits, proxy: { source, memory } });
+    const limits = { rights: this.#view?.rights ?? rights, shared: this.#shared, proxy: { source, memory } };
+    return new Client(this.#options, this.#system, limits);
   }
 
   /** The members as last reported by a node; empty before the first reply. */
@@ -276,7 +261,7 @@ export class Client {
    * lease, but one that expires during the update is created again without either, unless `update` throws.
    */
   async updateJson<Value>(key: Bytes, update: Update<Value>, options: UpdateOptions = {}): Promise<Value> {
-    const source = { client: this, queue: this.#updates, seams: this.#system };
+    const source = { client: this, queue: this.#shared.updates, seams: this.#system };
     return updateJson(source, bytesOf(key), update, ownCopy(options));
   }
 
@@ -676,4 +661,10 @@ export class Client {
     this.#watches.failAll();
     if (this.#view === undefined) this.#calls.close();
   }
+}
+
+function newShared(options: ClientOptions, system: System): Shared {
+  const calls = "calls" in system ? system.calls : new Dispatcher(options.endpoints, system, options);
+  const writer = new Writer(system.random.bytes(CLIENT_BYTES), calls.time, system.clock);
+  return { calls, writer, polls: new Map(), updates: new UpdateQueue(system.timers) };
 }

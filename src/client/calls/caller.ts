@@ -6,7 +6,7 @@ import { DEFAULT_TIMEOUT_MS, SOURCE_CHARACTERS_MAX } from "../../core/base/limit
 import type { Clock, Timers } from "../../core/base/seams.ts";
 import type { Question } from "../../core/calls/question.ts";
 import { repeatableMsOf, senderOf, type Writer } from "../../core/calls/writer.ts";
-import { narrowed, type Rights } from "../../core/kv/access/rights.ts";
+import { narrowed, type Rights, senderName } from "../../core/kv/access/rights.ts";
 import type { Operation, Result } from "../../core/kv/command.ts";
 import { invalidReason } from "../../core/kv/command.ts";
 import type { ShardMap } from "../../core/kv/shards/map.ts";
@@ -30,6 +30,7 @@ import {
   type ReplyTo,
   WriteExchange,
 } from "./exchange.ts";
+import { PollExchange, type SharedPolls } from "./shared-polls.ts";
 import type { Target } from "./target.ts";
 import { executorOf } from "./target.ts";
 
@@ -47,6 +48,7 @@ export interface Proxied {
 export interface ClientSession {
   readonly calls: Calls;
   readonly writer: Writer;
+  readonly polls: SharedPolls;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly bounds: Bounds;
@@ -130,7 +132,12 @@ export class Caller {
     question: Sent,
     options: AskOptions,
   ): Promise<ReplyTo<Sent["kind"]>> {
-    return this.#ask(new QuestionExchange(this.#exchangeDeps, this.#inGroup(target), options, question));
+    const [context, routed] = [this.#exchangeDeps, this.#inGroup(target)];
+    if (question.kind !== "watch" || !options.mayShare)
+      return this.#ask(new QuestionExchange(context, routed, options, question));
+    const { polls, rights } = this.#session;
+    const terms = { ...options, polls, principal: rights === undefined ? "" : senderName(rights) };
+    return this.#ask(new PollExchange(context, routed, terms, question));
   }
 
   /** Like `ask`, for a linearizable get of the current value. */

@@ -29,6 +29,8 @@ export interface AskOptions extends RequestOptions {
   readonly waitMs?: number;
   /** The request changes something outside the store, so a lost attempt leaves its outcome unknown. */
   readonly changes?: boolean;
+  /** A long poll may join an equal one that has begun earlier. */
+  readonly mayShare?: boolean;
 }
 
 /** Client state shared with exchanges. */
@@ -114,8 +116,12 @@ abstract class Exchange<Answer> implements CallOptions {
     return abortCause(this.#signal);
   }
 
+  protected get isAborted(): boolean {
+    return this.#signal?.aborted === true;
+  }
+
   protected start(): void {
-    if (this.#signal?.aborted === true) this.fail(failure("timeout", "not_applied", this.abortCause));
+    if (this.isAborted) this.fail(failure("timeout", "not_applied", this.abortCause));
     else this.#call = this.context.calls.start(this);
   }
 

@@ -69,7 +69,8 @@ export async function* rangePages(
 }
 
 export async function* itemsOf(pages: AsyncIterable<RangePage>): AsyncGenerator<RangeItem, void, undefined> {
-  for await (const page of pages) yield* page.items;
+  // `yield*` would wrap each item in further promises.
+  for await (const page of pages) for (const item of page.items) yield item;
 }
 
 /** Rejects with `moved` if the map is stale or a shard is moving. The page is then read again from its start. */

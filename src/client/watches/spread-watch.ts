@@ -257,7 +257,7 @@ export class SpreadWatch {
     const poll: LanePoll = { lane, waitMs, stop: new AbortController() };
     const { signal } = poll.stop;
     const skip = this.#rest?.skip ?? 0;
-    void pollPage(this.#source, this.#plan, { ...lane, skip, waitMs, timeoutMs }, { signal })
+    void pollPage(this.#source, this.#plan, { ...lane, skip, waitMs, timeoutMs }, { signal, mayShare: true })
       .then(
         (page) => {
           poll.outcome = { page };

@@ -4,6 +4,7 @@ import type { KeyInterval } from "../../core/kv/key-record.ts";
 import type { EventItem, ReplyBody } from "../../core/wire/reply-messages.ts";
 import { type Consistency, LINEARIZABLE, type WatchRequest } from "../../core/wire/request-messages.ts";
 import type { Caller } from "../calls/caller.ts";
+import type { AskOptions } from "../calls/exchange.ts";
 import { REPLICA, type Target } from "../calls/target.ts";
 import type { RequestOptions, WatchOptions } from "../options.ts";
 import type { KeyChange, WatchEvent } from "../replies.ts";
@@ -50,13 +51,15 @@ export async function pollPage(
   source: WatchSource,
   plan: Pick<WatchPlan, "previous" | "consistency" | "atMs" | "isResumed" | "wasRestored">,
   { start, end, from, skip, waitMs, timeoutMs, ...routing }: Poll,
-  options: RequestOptions,
+  options: RequestOptions & Pick<AskOptions, "mayShare">,
 ): Promise<WatchPage> {
   const { previous, consistency, atMs } = plan;
   const page = { previous, limit: EVENTS_PAGE_MAX, bytesMax: EVENTS_PAGE_BYTES_MAX };
   const at = from === 0 && atMs !== undefined && { atMs };
   const question = { kind: "watch", start, end, from, skip, waitMs, ...page, ...at, consistency } as const;
-  const how = { ...options, waitMs, timeoutMs: waitMs + timeoutMs };
+  // The first response of a watch proves that a node serves it now, so only the long polls after it are shared.
+  const mayShare = options.mayShare === true && from > 0 && waitMs > 0;
+  const how = { ...options, waitMs, timeoutMs: waitMs + timeoutMs, mayShare };
   const reply = await source.ask({ ...REPLICA, ...routing }, question, how);
   // A restored cluster refuses the position itself, unless its snapshot gave no hint of how high the revisions had become.
   if (plan.wasRestored?.() && from > 0) throw foreignPosition(from, reply.revision + 1);

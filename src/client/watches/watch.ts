@@ -180,7 +180,10 @@ export class Watch implements AsyncIterable<WatchEvent> {
     const { start, end } = this.#plan;
     const poll = { start, end, ...this.#fetched, ...times };
     try {
-      const reply = await pollPage(this.#source, this.#plan, poll, { signal: this.#stop.signal });
+      const reply = await pollPage(this.#source, this.#plan, poll, {
+        signal: this.#stop.signal,
+        mayShare: true,
+      });
       this.#fetched = { from: reply.next, skip: reply.skip };
       if (poll.from === 0) this.#reported = this.#fetched;
       const events = eventsOf(reply.events, reply.next);
