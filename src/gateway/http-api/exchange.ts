@@ -60,7 +60,7 @@ interface Outlet {
 }
 
 const NO_BODY = new Uint8Array();
-/** Every request ends with an abort, whose default reason would capture a stack trace. */
+/** An abort's default reason would capture a stack trace. */
 const CLOSED = new DOMException("the response has ended", "AbortError");
 
 /** Handles one request, from headers to response. Throws errors that `problemFor` translates. */
@@ -196,12 +196,18 @@ function contextOf(route: Route, input: Input, request: Request, scope: RequestS
     isOver: false,
   };
   const common = timeoutMs === undefined ? { requester } : { requester, timeoutMs };
-  const gone = new AbortController();
+  // A signal would be a large part of a small request's cost, so it is made on demand.
+  let closing: AbortController | undefined;
   reply.raw.once("close", () => {
     requester.isOver = true;
-    gone.abort(CLOSED);
+    closing?.abort(CLOSED);
   });
-  const timing: RequestOptions = { ...common, signal: gone.signal };
+  const gone = (): AbortSignal => {
+    closing ??= new AbortController();
+    if (requester.isOver) closing.abort(CLOSED);
+    return closing.signal;
+  };
+  const timing = (): RequestOptions => ({ ...common, signal: gone() });
   return {
     client: clientFor(route, request, scope, memory.answers),
     rights: principal.rights,
@@ -214,12 +220,13 @@ function contextOf(route: Route, input: Input, request: Request, scope: RequestS
     timing,
     // A change that has begun continues after its caller disconnects: aborting it would only make its outcome unknown.
     change: common,
-    read: (byDefault: ReadLevel): ReadOptions => ({ ...timing, ...readOptionsOf(input, byDefault) }),
-    gone: gone.signal,
+    read: (byDefault: ReadLevel): ReadOptions => ({ ...timing(), ...readOptionsOf(input, byDefault) }),
+    readKey: (): ReadOptions => ({ ...common, ...readOptionsOf(input, "linearizable") }),
+    gone,
     lasting() {
       if (!memory.admit("stream", CLIENT_BYTES.httpStream)) throw new KvdError(NO_MEMORY);
       const client = clientFor(route, request, scope, memory.reserve("last"));
-      return { client, signal: endOfStream(gone.signal, scope) };
+      return { client, signal: endOfStream(gone(), scope) };
     },
   };
 }

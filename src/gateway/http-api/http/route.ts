@@ -96,13 +96,16 @@ export interface Context {
   readonly bounds: Bounds;
   /** Counts the answers that `client` receives. */
   readonly memory: Account;
-  readonly timing: RequestOptions;
+  /** The timeout, and the signal `gone`. */
+  readonly timing: () => RequestOptions;
   /** Common write options: the timeout, the request ID from Idempotency-Key, and the fence from Kvd-Fence. */
   readonly change: FencedOptions;
   /** Common read options, including the consistency level. */
   readonly read: (byDefault: ReadLevel) => ReadOptions;
+  /** Like `read`, for one request. That needs no signal, because the stream to the node drops it if the client disconnects. */
+  readonly readKey: () => ReadOptions;
   /** Fires when the response is sent or the client disconnects. */
-  readonly gone: AbortSignal;
+  readonly gone: () => AbortSignal;
   /** Begins long-running work. Throws a 503 if the gateway has no memory for it. */
   readonly lasting: () => Lasting;
 }

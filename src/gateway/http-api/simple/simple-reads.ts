@@ -156,8 +156,8 @@ function planGet(input: Input): Plan {
   const key = checkedKey(input.query.bytes("key"), "say /kv/get?key=KEY");
   return {
     touches: [touchKey("read", key)],
-    act: async ({ client, read }) => {
-      const reply = await client.get(key, { ...read("linearizable"), ...pastOf(input) });
+    act: async ({ client, readKey }) => {
+      const reply = await client.get(key, { ...readKey(), ...pastOf(input) });
       const { record, timeLeftMs } = reply;
       if (record === undefined) throw notFound(`key ${showOctets(key)} not found`, headersOf(reply));
       return json({ ...itemOf(key, record), ttl_ms: timeLeftMs ?? null }, reply);

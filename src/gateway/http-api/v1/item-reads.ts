@@ -58,8 +58,8 @@ function planGet(input: Input): Plan {
   return {
     touches: [touchKey("read", key)],
     conditional: true,
-    act: async ({ client, read }) => {
-      const reply = await client.get(key, { ...read("linearizable"), ...pastOf(input) });
+    act: async ({ client, readKey }) => {
+      const reply = await client.get(key, { ...readKey(), ...pastOf(input) });
       const { record } = reply;
       if (record === undefined) throw notFound(`key ${showOctets(key)} not found`, headersOf(reply));
       const tag = tagOf(

@@ -188,7 +188,7 @@ function planRevoke({ segments, headers }: Input): Plan {
     act: async ({ client, change, timing }) => {
       // A node that was frozen may not know yet that the client has left, and granted this id again. A read gives it time to notice.
       if (headers["idempotency-key"] === undefined)
-        await client.lease(id, timing).catch((error: unknown) => {
+        await client.lease(id, timing()).catch((error: unknown) => {
           if (!hasCode(error, "forbidden") && !hasCode(error, "lease_not_found")) throw error;
         });
       const reply = await client.revokeLease(id, change);

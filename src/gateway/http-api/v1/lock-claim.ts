@@ -24,7 +24,7 @@ type Claiming = Context & Lasting;
 /** Acquires the lock. Throws a 409 if it is still held when the wait times out. */
 export async function claim(request: Context, wanted: Wanted): Promise<Claim> {
   const { lockLease, waitMs } = wanted;
-  const context = { ...request, ...(waitMs > 0 ? request.lasting() : { signal: request.gone }) };
+  const context = { ...request, ...(waitMs > 0 ? request.lasting() : { signal: request.gone() }) };
   const claimed =
     lockLease.kind === "lease"
       ? await claimFor(context, wanted, lockLease.leaseId)
@@ -49,7 +49,7 @@ async function claimByGrants(context: Claiming, wanted: Wanted, ttlMs: number): 
     try {
       return await claimByGrant(context, { ...wanted, waitMs }, ttlMs);
     } catch (error) {
-      if (waitMs === 0 || context.gone.aborted || !hasCode(error, "lease_not_found")) throw error;
+      if (waitMs === 0 || context.gone().aborted || !hasCode(error, "lease_not_found")) throw error;
     }
   }
 }
@@ -64,7 +64,7 @@ async function claimByGrant(context: Claiming, wanted: Wanted, ttlMs: number): P
   let isTold = false;
   try {
     const claimed = await (wanted.waitMs > 0 ? claimWhileHeld : claimFor)(context, wanted, leaseId);
-    isTold = claimed !== undefined && !gone.aborted;
+    isTold = claimed !== undefined && !gone().aborted;
     return claimed;
   } finally {
     if (!isTold) await client.revokeLease(leaseId, { timeoutMs: REVOKE_MS }).catch(() => undefined);

@@ -41,7 +41,7 @@ export const LOCK_LIST: Route = {
 
 /** Reads each lock at the revision of the leases, so that the list shows one state. */
 async function listLocks({ client, timing }: Context): Promise<Answer> {
-  const page = await client.leases({ ...timing, limit: LEASES_REPLY_MAX, keys: true });
+  const page = await client.leases({ ...timing(), limit: LEASES_REPLY_MAX, keys: true });
   const timesLeft = new Map(page.leases.map(({ id, timeLeftMs }) => [id, timeLeftMs]));
   const names = new Set<string>();
   for (const { id, keys, ...lease } of page.leases)
@@ -49,7 +49,7 @@ async function listLocks({ client, timing }: Context): Promise<Answer> {
   names.delete("");
   const asked = [...names].sort().slice(0, LOCKS_MAX).map(textBytes);
   const found = await Promise.all(
-    asked.map(async (name) => ({ name, ...(await client.lockQueue(name, timing).entries(page.revision)) })),
+    asked.map(async (name) => ({ name, ...(await client.lockQueue(name, timing()).entries(page.revision)) })),
   );
   const locks = found.flatMap(({ name, entries: [holder, ...waiters] }) => {
     if (holder === undefined) return [];

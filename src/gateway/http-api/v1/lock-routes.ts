@@ -215,10 +215,10 @@ async function planKeep({ remainder, body }: Input): Promise<Plan> {
   return {
     touches: [...touchesOf("read", name), ...touchesOf("write", name)],
     act: async ({ client, timing, change }) => {
-      const { ttlMs, revision } = await client.keepLeaseAlive(leaseId, timing);
+      const { ttlMs, revision } = await client.keepLeaseAlive(leaseId, timing());
       const key = lockKey(name, leaseId);
       const held = await client
-        .lockQueue(name, timing)
+        .lockQueue(name, timing())
         .confirm(key)
         .catch((error: unknown) =>
           Promise.reject(hasCode(error, "lease_not_found") ? notQueued(leaseId) : error),

@@ -187,7 +187,7 @@ function planDiff(input: Input): Plan {
   return {
     touches: [{ access: "read", start: keys.start, end: keys.end }],
     act: async ({ client, timing }) => {
-      const how = { ...timing, keysOnly, limit: limit + 1 };
+      const how = { ...timing(), keysOnly, limit: limit + 1 };
       const diff = await client.diff({
         ...intervalOptions(keys),
         from,
@@ -259,7 +259,7 @@ function planRestore(input: Input): Plan {
     touches: [{ access: method === "POST" ? "write" : "read", start: keys.start, end: keys.end }],
     act: async ({ rights, timing, lasting }) => {
       const { client, signal } = lasting();
-      const restore = await client.restore({ ...options, ...timing, signal });
+      const restore = await client.restore({ ...options, ...timing(), signal });
       // Every key of Kubernetes begins with a slash.
       const hasSlashKeys = (keys.start[0] ?? 0) <= SLASH && (keys.end?.[0] ?? SLASH) >= SLASH;
       if (hasSlashKeys && !query.flag("force"))

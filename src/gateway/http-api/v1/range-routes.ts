@@ -210,7 +210,7 @@ async function streamed({ gone, lasting }: Context, options: RangeOptions, limit
   const pages = startingWith(first, rest);
   let left = limit;
   const next = async (): Promise<string | undefined> => {
-    if (left <= 0 || gone.aborted) return undefined;
+    if (left <= 0 || gone().aborted) return undefined;
     if (left < limit && signal.aborted) throw interrupted();
     const { items, more }: RangePage = (await pages.next()).value;
     const lines = linesOf(items.slice(0, left), options.keysOnly ?? false);

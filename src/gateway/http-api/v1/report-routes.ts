@@ -190,7 +190,7 @@ function planAudit({ query, now }: Input): Plan {
   return {
     touches: [],
     act: async ({ client, timing }) => {
-      const page = await client.operator.audit({ ...timing, ...filter, before });
+      const page = await client.operator.audit({ ...timing(), ...filter, before });
       return plainJson({ ...auditJson(page), next: nextLink(page, filter, query.text("timeout")) });
     },
   };
@@ -221,7 +221,7 @@ function planLoad({ query }: Input): Plan {
   return {
     touches: [],
     act: async ({ client, timing }) =>
-      plainJson(loadJson(wanted.by, await client.operator.load({ ...timing, ...wanted }))),
+      plainJson(loadJson(wanted.by, await client.operator.load({ ...timing(), ...wanted }))),
   };
 }
 
