@@ -16,9 +16,10 @@ const CHECKSUM_BYTES = 4;
  * Those are less than half as large.
  */
 const LOOPED = new Set("get set put del ls range count incr txn touch lease lock export status leader".split(" "));
-const COMMAND = process.argv.some((word) => word === "-h" || word === "--help")
-  ? undefined
-  : process.argv.find((word) => LOOPED.has(word));
+const isClient = /^kv(?:cli|adm)$/.test(basename(process.argv[1] ?? ""));
+const isHelp = process.argv.some((word) => word === "-h" || word === "--help");
+/** An argument may pass for the command. The entry then only lacks some functions, which V8 compiles on demand. */
+const COMMAND = isClient && !isHelp ? process.argv.find((word) => LOOPED.has(word)) : undefined;
 const writesAfterRun = [];
 // A run that has failed early says little about the next one.
 process.on("exit", (status) => {

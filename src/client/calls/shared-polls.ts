@@ -15,6 +15,8 @@ import type { Target } from "./target.ts";
 
 /** The memory of an event, without its key and values. */
 const EVENT_BYTES = 128;
+/** Deadlines that differ by less than this share of the timeout count as equal. */
+const LATE_SHARE = 0.05;
 
 type PollQuestion = Extract<Question, { kind: "watch" }>;
 type Page = Extract<Reply["body"], { kind: "events" }>;
@@ -62,6 +64,13 @@ export class PollExchange extends QuestionExchange {
     this.fail(failure("timeout", "not_applied", this.abortCause));
   }
 
+  /** A watch that joined much later than the poll began has not used up its own timeout, so it tries again. */
+  onSharedFailure(final: Failure, giveUpMs: number): void {
+    this.#shared = undefined;
+    if (final.retryable && this.giveUpMs - giveUpMs > LATE_SHARE * this.timeoutMs) this.start();
+    else this.fail(final);
+  }
+
   /** Without room for the shared reply, it asks by itself, and then waits for memory like any request. */
   receive(reply: Reply, bytes: number, isCopied: boolean): void {
     const { memory } = this;
@@ -72,7 +81,7 @@ export class PollExchange extends QuestionExchange {
   }
 }
 
-/** The request of its first member. It lasts while any member waits, and all of them get its outcome. */
+/** The request of its first member. It lasts while any member waits. */
 class SharedPoll implements CallOptions {
   readonly changes = false;
   readonly first: PollExchange;
@@ -121,7 +130,7 @@ class SharedPoll implements CallOptions {
 
   fail(final: Failure): void {
     this.#onEnd();
-    for (const member of this.#members) member.fail(final);
+    for (const member of this.#members) member.onSharedFailure(final, this.giveUpMs);
   }
 }
 

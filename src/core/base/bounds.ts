@@ -71,7 +71,7 @@ export const BOUNDS = {
   usageWork: new Bound(50_000),
   /** The approximate size of a reply about space usage. */
   usageBytes: new Bound(256 * KIB),
-  /** Each of the two indexes of the changes that historical reads have scanned. One holds about 800,000 keys. */
+  /** Each of the two indexes of the changes that historical reads have scanned. One holds at least 500,000 keys. */
   changeIndexBytes: new Bound(16 * MIB),
   /** The recent slots whose creates and deletes are summed up for counts. Each takes less than 400 bytes. */
   growthSpans: new Bound(4096),

@@ -101,6 +101,18 @@ t.test("all watches learn of an outage at once", async (t) => {
   t.same(outagesMs, Array(5).fill(outagesMs[0]));
 });
 
+t.test("a watch that has joined late keeps its own timeout", async (t) => {
+  const { client, cluster, node, watching } = await idleCluster();
+  const outagesMs: number[] = [];
+  const onOutage = () => outagesMs.push(cluster.scheduler.nowMs);
+  await watching([client], { onOutage });
+  await cluster.runFor(3000);
+  await watching([client], { onOutage });
+  node(1).kill();
+  await cluster.runFor(60_000, () => outagesMs.length === 2);
+  t.ok(outagesMs[1]! - outagesMs[0]! > 2500, `${outagesMs}`);
+});
+
 t.test("each account is charged for a shared page, and one without room asks by itself", async (t) => {
   const { client, ended, polls, watching } = await idleCluster();
   const memory = new GatewayMemory();
