@@ -105,7 +105,7 @@ export class HttpServer {
       return503OnClosing: false,
       rewriteUrl: ({ url }) => protectedUrl(url ?? "/"),
       routerOptions: { maxParamLength: PATH_CHARACTERS_MAX },
-      genReqId: () => services.random.bytes(8).toHex(),
+      genReqId: () => requestId(services.random),
       clientErrorHandler: (error, socket) => {
         if (
           options.tls === undefined &&
@@ -254,6 +254,16 @@ export class HttpServer {
       .type(PROBLEM_TYPE)
       .send(`${JSON.stringify(problem.body)}\n`);
   }
+}
+
+/** Random integers come from a buffer, whereas each request for random bytes enters OpenSSL. */
+function requestId(random: Random): string {
+  const half = (): string =>
+    random
+      .below(2 ** 32)
+      .toString(16)
+      .padStart(8, "0");
+  return half() + half();
 }
 
 /** Names the limit, if the error is Fastify's refusal of a large body. */

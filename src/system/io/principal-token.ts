@@ -1,4 +1,4 @@
-import { createHash, hkdfSync, randomBytes, timingSafeEqual } from "node:crypto";
+import { hkdfSync, randomBytes, timingSafeEqual } from "node:crypto";
 import type { KeyPair } from "../../core/base/seams.ts";
 import { type KeyFormat, verifierOfKey } from "../../core/base/verifier.ts";
 import { SystemCrypto } from "./system-crypto.ts";
@@ -60,11 +60,6 @@ export function keysOf(token: Token): { readonly verifier: Uint8Array; readonly 
  */
 function derived({ id, secret }: Token, label: string): Uint8Array {
   return new Uint8Array(hkdfSync("sha256", secret, "", `${label} ${id}`, DERIVED_BYTES));
-}
-
-/** A token's lookup key, derived so that neither the table nor lookup timing reveals the secret. */
-export function digestOf({ id, secret }: Token): string {
-  return createHash("sha256").update(secret).update(id).digest("base64");
 }
 
 /** Compares two verifiers in constant time. */

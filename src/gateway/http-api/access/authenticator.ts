@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import { KvdError, QUORUM_ADVICE } from "../../../core/base/errors.ts";
 import type { Timer, Timers } from "../../../core/base/seams.ts";
@@ -5,7 +6,7 @@ import { KEYLESS_VERIFIER } from "../../../core/base/verifier.ts";
 import { certifiedVerifier, refusalText, type Subject } from "../../../core/kv/access/certified.ts";
 import type { PrincipalTable, Principal as StoredPrincipal } from "../../../core/kv/access/principal.ts";
 import { equalRights, type Rights, rightsOf } from "../../../core/kv/access/rights.ts";
-import { digestOf, equalVerifiers, parseToken, verifierOf } from "../../../system/io/principal-token.ts";
+import { equalVerifiers, parseToken, verifierOf } from "../../../system/io/principal-token.ts";
 import { HttpError } from "../http/http-error.ts";
 import type { Authenticate, Authentication, Credentials, Login, Principal } from "./access.ts";
 
@@ -53,7 +54,7 @@ export class Authenticator {
   readonly #source: PrincipalSource;
   readonly #underWay = new Set<UnderWay>();
   /** The verifiers of tokens that were valid, by their digests. Deriving one costs as much as a whole request. */
-  readonly #verifiers = new Map<string, Uint8Array>();
+  readonly #verifiers = new Map<string, { readonly id: string; readonly verifier: Uint8Array }>();
   /** Runs only while requests are in progress. */
   #sweeping: Timer | undefined;
   #confirming: Promise<HttpError | undefined> | undefined;
@@ -73,16 +74,18 @@ export class Authenticator {
       return subject === undefined ? refused(401, NEEDED) : this.#byCertificate(subject, credentials);
     if (!credentials.encrypted && !isThisMachine(credentials.remoteAddress)) return refused(403, PLAIN);
     const bearer = bearerOf(authorization);
-    const token = parseToken(bearer ?? "");
-    if (token === undefined) return refused(401, bearer === undefined ? NEEDED : MALFORMED);
+    if (bearer === undefined) return refused(401, NEEDED);
+    // Neither the table nor the time of a lookup reveals the secret.
+    const digest = hash("sha256", bearer);
+    const proof = this.#verifiers.get(digest) ?? parseToken(bearer);
+    if (proof === undefined) return refused(401, MALFORMED);
     if (credentials.isForStatus !== true) await this.becomeFresh();
-    const { id } = token;
-    const digest = digestOf(token);
-    const verifier = this.#verifiers.get(digest) ?? verifierOf(token);
+    const { id } = proof;
+    const verifier = "verifier" in proof ? proof.verifier : verifierOf(proof);
     const verdict = this.#verify(id, verifier);
     if (verdict === undefined) return refused(401, UNKNOWN);
     if (this.#verifiers.size >= VERIFIERS_MAX) this.#verifiers.clear();
-    this.#verifiers.set(digest, verifier);
+    this.#verifiers.set(digest, { id, verifier });
     return verdict;
   };
 
