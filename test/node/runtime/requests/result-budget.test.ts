@@ -107,19 +107,21 @@ t.test("the callers of a follower's gateway are told apart by their addresses", 
 });
 
 t.test("the groups of a node share one limit", async (t) => {
-  const { cluster, leader, connect, play } = await startCluster();
+  // With three leaders, a client that keeps reconnecting leaves only a fortieth free. That must hold a write at each of them.
+  const bytesMax = 4 * BYTES_MAX;
+  const { cluster, leader, connect, play } = await startCluster(3, bytesMax);
   await play(async () => {
     const heavy = connect();
     await heavy.shards.spread("s/", 3);
     await heavy.shards.settled({ timeoutMs: 60_000 });
     const write = (tag: number) => heavy.put(`s/{${tag}}`, "x".repeat(3_900), { ...keyed(), previous: true });
     let refused = 0;
-    for (let tag = 0; tag < 400 && refused < 20; tag++) {
+    for (let tag = 0; tag < 600 && refused < 20; tag++) {
       if (await failureOf(write(tag % 10))) refused++;
       await cluster.host.sleep(20);
     }
     const bytes = leader.groups.reduce((sum, { state }) => sum + state.machine.executed.bytes, 0);
-    t.ok(refused > 0 && bytes < BYTES_MAX, `${bytes} bytes`);
+    t.ok(refused > 0 && bytes < bytesMax, `${bytes} bytes`);
     await connect().put("s/{1}", "other");
   });
 });

@@ -22,6 +22,8 @@ import { LmdbEnvironment } from "../../../../../src/node/storage/lmdb/lmdb-envir
 import { FIRST_POSITION } from "../../../../../src/node/storage/log/journal-layout.ts";
 import { journalOperation } from "../../../../../src/node/storage/log/journal-recovery.ts";
 import { SnapshotDirectory } from "../../../../../src/node/storage/snapshots/snapshot-directory.ts";
+import { SystemCrypto } from "../../../../../src/system/io/system-crypto.ts";
+import { openStoppedNodes } from "../../../../../src/tools/backup/recovery/stopped-nodes.ts";
 import { runWith } from "../../../../framework/processes/run-at.ts";
 import { tempDirectory } from "../../../../framework/scope.ts";
 import { bytesOf, crypto, deps } from "../../../../framework/storage/storage-fixture.ts";
@@ -323,7 +325,10 @@ t.test("a directory that is in use, none, or of another cluster is refused", asy
   t.match(await planned(dir), { status: 8, stderr: /not a kvd data directory/ });
   const stranger = await left({ node: 2, slots: puts(3), learned: 3, cluster: 8 });
   t.match(await planned(path, stranger), { status: 2, stderr: /different clusters/ });
-  t.match(await planned(path, path), { status: 8, stderr: /in use/ });
+  {
+    await using _held = await openStoppedNodes([path], new SystemCrypto());
+    t.match(await planned(path), { status: 8, stderr: /in use/ });
+  }
   const copy = await left({ node: 1, slots: puts(2), learned: 2 });
   t.match(await planned(path, path), { status: 2, stderr: /n1's directory .* is specified twice/ });
   t.match(await planned(path, copy), { status: 2, stderr: /both belong to n1: specify only the newer one/ });
