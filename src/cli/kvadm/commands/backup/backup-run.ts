@@ -33,6 +33,7 @@ import { hintedMessage } from "../../../shared/program/hints.ts";
 import { runJob } from "../../../shared/program/job.ts";
 import { print, printResult } from "../../../shared/program/output.ts";
 import type { Result } from "../../../shared/program/result.ts";
+import { timeLimitOf } from "../../../shared/session/session.ts";
 import { timeLimited } from "../../../shared/session/time-limit.ts";
 import { inNodeDirectory } from "../../../shared/settings/denied-file.ts";
 import { refuseRemote } from "../../../shared/syntax/backup-options.ts";
@@ -46,6 +47,8 @@ const NO_KEEP_RULE =
   "the directory has no retention policy, so nothing is removed now; the next full backup applies the defaults, unless a run sets --keep, --keep-daily or --keep-weekly";
 /** Time allowed for the final incremental backup at shutdown, well within systemd's stop timeout. */
 const LAST_CYCLE_MS = 30_000;
+/** How long the last cycle may use the cluster after `--timeout`. */
+const AFTER_TIMEOUT_MS = 5_000;
 /** Releasing memory is not worthwhile before a pause shorter than this. */
 const LONG_PAUSE_MS = 10_000;
 const PERIODS_MAX = 10_000;
@@ -118,12 +121,17 @@ async function backUp(run: Run): Promise<Result> {
   const inDirectory = <T>(work: (reachable: string) => Promise<T>): Promise<T> =>
     inNodeDirectory(path, work, owners);
   using writer = await inDirectory((reachable) => BackupWriter.open(path, confinedDisk(path, reachable)));
-  // The timeout ends a continuous backup like a signal does, so its client must stay open for the last cycle.
-  const { timeUp: _, ...untimed } = run;
+  // The timeout ends a continuous backup like a signal does, so its client stays open a little longer for the last cycle.
+  const closing = new AbortController();
+  const limitMs = timeLimitOf(run);
+  using _closer =
+    limitMs === undefined
+      ? undefined
+      : new SystemTimers().after(limitMs + AFTER_TIMEOUT_MS, () => closing.abort());
   try {
     rememberDirectory(run.terminal.environment, path);
     return await runJob(run, "earlier backups are intact", (job) =>
-      withSource(args.flag("follow") ? untimed : run, (source) =>
+      withSource(args.flag("follow") ? { ...run, timeUp: closing.signal } : run, (source) =>
         inDirectory((reachable) => {
           // A continuous backup would leave stale progress lines between its results.
           const shown = args.flag("follow") ? { ...job, onProgress: () => undefined } : job;
