@@ -128,6 +128,10 @@ export class GrpcClient {
     for (const session of this.#sessions) session.destroy();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   #connected(): ClientHttp2Session {
     for (const session of this.#sessions) if (!session.closed && !session.destroyed) return session;
     const settings = { initialWindowSize: WINDOW_BYTES };

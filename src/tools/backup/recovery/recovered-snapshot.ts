@@ -50,15 +50,12 @@ export async function writeRecovered(input: RecoveryInput, job: RecoveryJob): Pr
   const initialState = watched(input.path.base.initialState, job);
   await initDataDirectory(scratch, initialIdentity(first.log.identity), crypto, { initialState });
   const storage = await openDataDirectory(scratch, { crypto, timers: new SystemTimers(), fatal });
-  try {
-    await replay(storage, input, job);
-    const manifest = await writtenSnapshot(storage);
-    signal.throwIfAborted();
-    await writeSnapshot({ manifest, chunks: chunksOf(storage, manifest) }, await job.createFile(), job);
-    return manifest;
-  } finally {
-    await storage.close();
-  }
+  await using _closing = { [Symbol.asyncDispose]: () => storage.close() };
+  await replay(storage, input, job);
+  const manifest = await writtenSnapshot(storage);
+  signal.throwIfAborted();
+  await writeSnapshot({ manifest, chunks: chunksOf(storage, manifest) }, await job.createFile(), job);
+  return manifest;
 }
 
 /** The scratch directory needs an identity, so it borrows this member's. It stores every group as the root group, and never runs as a node. */

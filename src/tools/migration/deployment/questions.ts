@@ -174,29 +174,25 @@ async function answersOf(
     port.isTls
       ? connectTls({ ...port, ...pair, ALPNProtocols: [protocol], rejectUnauthorized: false })
       : connect(port);
-  const client = new GrpcClient(`${port.isTls ? "https" : "http"}://${formatEndpoint(port)}`, {
+  using client = new GrpcClient(`${port.isTls ? "https" : "http"}://${formatEndpoint(port)}`, {
     createConnection: () => open("h2"),
   });
   const options = { timeoutMs: ANSWER_MS, signal, metadata: {} as Record<string, string> };
   const answers = new Map<string, Answer>();
   const ask = async (question: string, call: () => Promise<unknown>) =>
     answers.set(question, await answerOf(store, port, call));
-  try {
-    if (user !== undefined)
-      await ask("log in", async () => {
-        options.metadata["token"] = (await client.call("Auth.Authenticate", user, options)).token;
-      });
-    for (const key of [PROBE_KEY, ...keys]) {
-      const never = { key, target: "VERSION", result: "LESS", version: 0 } as const;
-      await ask(`read '${showKey(key)}'`, () => client.call("KV.Range", { key, countOnly: true }, options));
-      await ask(`write '${showKey(key)}'`, () =>
-        client.call("KV.Txn", { compare: [never], success: [{ requestPut: { key } }] }, options),
-      );
-    }
-    await ask("manage users", () => client.call("Auth.UserList", {}, options));
-  } finally {
-    client.close();
+  if (user !== undefined)
+    await ask("log in", async () => {
+      options.metadata["token"] = (await client.call("Auth.Authenticate", user, options)).token;
+    });
+  for (const key of [PROBE_KEY, ...keys]) {
+    const never = { key, target: "VERSION", result: "LESS", version: 0 } as const;
+    await ask(`read '${showKey(key)}'`, () => client.call("KV.Range", { key, countOnly: true }, options));
+    await ask(`write '${showKey(key)}'`, () =>
+      client.call("KV.Txn", { compare: [never], success: [{ requestPut: { key } }] }, options),
+    );
   }
+  await ask("manage users", () => client.call("Auth.UserList", {}, options));
   const { token } = options.metadata;
   const post = (path: string, body: object) =>
     overJson(() => open("http/1.1"), { path, body, token, signal });
