@@ -145,10 +145,7 @@ const output = [
   ...(await chunksOf(["cli/kvd"], { ...startChunk("kvd"), checks: { ineffectiveDynamicImport: false } })),
   // Scripts start these in loops, and shared chunks would make them load the other programs' code too.
   ...(await chunksOf(["cli/kvadm-main"], { ...startChunk("kvadm"), minify: SHORTENED })),
-  ...(await chunksOf(["cli/kvcli-main"], {
-    ...startChunk("kvcli"),
-    minify: true,
-  })),
+  ...(await chunksOf(["cli/kvcli-main"], { ...startChunk("kvcli"), minify: true })),
 ];
 
 if (!output.some(({ moduleIds }) => moduleIds.includes(AGE_CIPHER)))

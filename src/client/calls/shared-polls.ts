@@ -1,10 +1,9 @@
 // Many watches of one client, or of one gateway, often wait for the same keys at the same position. They share one long poll, so
 // that a change costs the node one reply. Each watch still has its own permission check, abort signal and memory account.
 
-import { equalBytes } from "../../core/base/bytes.ts";
 import { type Failure, failure } from "../../core/base/errors.ts";
 import type { Question } from "../../core/calls/question.ts";
-import type { KeyRecord } from "../../core/kv/key-record.ts";
+import { isSameInterval, type KeyRecord } from "../../core/kv/key-record.ts";
 import { keyHash } from "../../core/kv/key-text.ts";
 import type { EventItem, Reply } from "../../core/wire/reply-messages.ts";
 import type { Request } from "../../core/wire/request-messages.ts";
@@ -49,7 +48,7 @@ export class PollExchange extends QuestionExchange {
 
   protected override start(): void {
     const open = this.#polls.get(this.#name);
-    if (this.isAborted || (open !== undefined && !haveSameKeys(open.first.#question, this.#question)))
+    if (this.isAborted || (open !== undefined && !isSameInterval(open.first.#question, this.#question)))
       return super.start();
     this.memory?.onRequest();
     const shared = open ?? new SharedPoll(this, this.context, () => this.#polls.delete(this.#name));
@@ -132,11 +131,6 @@ class SharedPoll implements CallOptions {
     this.#onEnd();
     for (const member of this.#members) member.onSharedFailure(final, this.giveUpMs);
   }
-}
-
-function haveSameKeys(left: PollQuestion, right: PollQuestion): boolean {
-  const isSameEnd = left.end && right.end ? equalBytes(left.end, right.end) : left.end === right.end;
-  return isSameEnd && equalBytes(left.start, right.start);
 }
 
 function bytesOf({ key, record, previous }: EventItem): number {

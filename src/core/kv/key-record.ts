@@ -1,4 +1,4 @@
-import { compareBytes } from "../base/bytes.ts";
+import { compareBytes, equalBytes } from "../base/bytes.ts";
 import type { LeaseIds } from "./lease-id.ts";
 
 /** A key's current state. Revisions start at 1. */
@@ -20,6 +20,11 @@ export type ListedHead = KeyHead & Partial<Pick<KeyRecord, "value">>;
 export interface KeyInterval {
   readonly start: Uint8Array;
   readonly end: Uint8Array | undefined;
+}
+
+export function isSameInterval(left: KeyInterval, right: KeyInterval): boolean {
+  if (!equalBytes(left.start, right.start)) return false;
+  return left.end && right.end ? equalBytes(left.end, right.end) : left.end === right.end;
 }
 
 export function isInInterval(key: Uint8Array, { start, end }: KeyInterval): boolean {

@@ -86,7 +86,7 @@ export class HttpServer {
   constructor(options: GatewayOptions, services: GatewayServices) {
     this.#services = services;
     this.#gate = new RequestGate(services);
-    // Every open request listens to this signal. Node would warn of a leak above ten listeners.
+    // Every open stream listens to this signal. Node would warn of a leak above ten listeners.
     setMaxListeners(0, this.#stopping.signal);
     const { consoleSource, readAsset, relay } = services;
     const metrics = new HttpMetrics();

@@ -1,6 +1,6 @@
-import { compareBytes, copyBytes, equalBytes, prefixEnd } from "../../base/bytes.ts";
+import { compareBytes, copyBytes, prefixEnd } from "../../base/bytes.ts";
 import { BYTES, listOf, oneOf, optional, type Shape, struct } from "../../base/shape.ts";
-import type { KeyInterval } from "../key-record.ts";
+import { isSameInterval, type KeyInterval } from "../key-record.ts";
 import { shownKey } from "../key-text.ts";
 import { ACCESSES, isOneKey, type KeyAccess } from "./key-access.ts";
 
@@ -39,11 +39,6 @@ export function covers(grants: readonly Grant[], wanted: KeyAccess): boolean {
     reached = end;
   }
   return false;
-}
-
-export function isSameInterval(left: KeyInterval, right: KeyInterval): boolean {
-  if (!equalBytes(left.start, right.start)) return false;
-  return left.end && right.end ? equalBytes(left.end, right.end) : left.end === right.end;
 }
 
 function isPrefixInterval(interval: KeyInterval): boolean {

@@ -1,7 +1,8 @@
 import { EMPTY_BYTES, equalBytes, prefixEnd } from "../../base/bytes.ts";
 import { declarationOf, fenceOf, type Operation } from "../command.ts";
+import { isSameInterval } from "../key-record.ts";
 import { shownKey } from "../key-text.ts";
-import { covers, type Grant, isSameInterval } from "./grants.ts";
+import { covers, type Grant } from "./grants.ts";
 import { type Access, isWithin, type KeyAccess, keyAccess } from "./key-access.ts";
 import { isIsolated, isUnrestricted, isWritingRole, type Principal, type Role } from "./principal.ts";
 

@@ -10,7 +10,7 @@ import type { SlotEffects } from "../slot-effects.ts";
 import { type ChangeRecord, type Growth, type Stretch, touchedKey } from "./change-record.ts";
 
 /** Longer keys are cut, which only widens a span. */
-const KEY_BYTES_MAX = 128;
+const BOUND_BYTES_MAX = 128;
 /** Sorts after every byte of a `keyText`. */
 const ABOVE_ALL = "\u0100";
 
@@ -50,8 +50,8 @@ export class GrowthSpans implements Growth {
     this.#upTo = effects.meta.revision;
     const span = spanOf(effects);
     if (span === undefined) return;
-    const cut = (key: Uint8Array): string => keyText(key.subarray(0, KEY_BYTES_MAX));
-    const high = span.high.length > KEY_BYTES_MAX ? cut(span.high) + ABOVE_ALL : cut(span.high);
+    const cut = (key: Uint8Array): string => keyText(key.subarray(0, BOUND_BYTES_MAX));
+    const high = span.high.length > BOUND_BYTES_MAX ? cut(span.high) + ABOVE_ALL : cut(span.high);
     const count = this.#spans.push({ ...span, low: cut(span.low), high });
     if (!this.#spansMax.isExceededBy(count)) return;
     this.#since = this.#spans.splice(0, Math.ceil(count / 4)).at(-1)?.last ?? this.#since;

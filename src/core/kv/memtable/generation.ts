@@ -122,13 +122,13 @@ export class Generation {
     const rows: Row[] = this.#executed.values().map(({ row }) => row);
     for (const table of [this.#leases, this.#expiries, this.#principals, this.#audit, this.#side])
       for (const row of table.values()) rows.push(row);
-    this.#addTombstones(rows, meta.compacted);
+    this.#appendTombstoneRows(rows, meta.compacted);
 
     return { from: this.from, watermark: this.#watermark, rows, changes: this.changes, meta };
   }
 
   /** An already compacted tombstone becomes a removal. */
-  #addTombstones(rows: Row[], compacted: number): void {
+  #appendTombstoneRows(rows: Row[], compacted: number): void {
     for (const [number, revision] of this.#tombstones) {
       const isForgotten = revision !== undefined && revision <= compacted;
       rows.push({

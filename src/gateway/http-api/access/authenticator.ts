@@ -84,6 +84,7 @@ export class Authenticator {
     const verifier = "verifier" in proof ? proof.verifier : verifierOf(proof);
     const verdict = this.#verify(id, verifier);
     if (verdict === undefined) return refused(401, UNKNOWN);
+    if ("verifier" in proof) return verdict;
     if (this.#verifiers.size >= VERIFIERS_MAX) this.#verifiers.clear();
     this.#verifiers.set(digest, { id, verifier });
     return verdict;

@@ -45,7 +45,7 @@ export function tooLarge(what: string, actual: number, limit: number): HttpError
   return new HttpError(413, "too_large", message, { details: { limit, actual } });
 }
 
-/** For a request that `Context.ended` has cut short, or that arrives at a stopping node. */
+/** For a request that `Lasting.signal` has cut short, or that arrives at a stopping node. */
 export function interrupted(): HttpError {
   const message =
     "the node is stopping, or the credential has changed; try again, if necessary on another node";

@@ -1,8 +1,9 @@
 import { EMPTY_BYTES } from "../../../core/base/bytes.ts";
 import { hinted, ProgramError } from "../../../core/base/program-error.ts";
-import { covers, type Grant, isSameInterval } from "../../../core/kv/access/grants.ts";
+import { covers, type Grant } from "../../../core/kv/access/grants.ts";
 import { ownGrants } from "../../../core/kv/access/principal.ts";
 import type { Principals } from "../../../core/kv/access/principals.ts";
+import { isSameInterval } from "../../../core/kv/key-record.ts";
 import { ReplayedState, type Replaying } from "./replayed-state.ts";
 import { planRestore, type RestorePlan, restorePointMsOf } from "./restore-plan.ts";
 
